@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 )
@@ -69,7 +68,7 @@ func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 		cfg.Identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
-	api := adminfront.Config{Metrics: metrics, IgnorePathCase: cfg.IgnorePathCase}
+	api := admin.Config{Metrics: metrics, IgnorePathCase: cfg.IgnorePathCase}
 	editor := admin.NewEditor(func() (*node.Node, error) { return running, nil }, cfg.Logger, cfg.Logger)
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token

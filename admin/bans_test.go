@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -32,7 +32,7 @@ func TestAStaleChangeOfABanFails(t *testing.T) {
 			return decoded[status.Lookup](t, n.expect(200, "POST", "/v1/lookup", `{"search":"`+search+`"}`)).Blocks[0].ETag
 		}
 		stale := tag()
-		if listed := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", "")); listed.Bans[0].ETag != stale {
+		if listed := decoded[adminapi.BanList](t, n.expect(200, "GET", "/v1/bans", "")); listed.Bans[0].ETag != stale {
 			t.Errorf("the lookup has the tag %s, but the list is %+v", stale, listed)
 		}
 		n.expect(200, "PUT", path, `{"reason":"second"}`, "If-Match", stale)
@@ -71,14 +71,14 @@ func TestTheListOfBansIsBoundedAndLeavesOutPublishedLists(t *testing.T) {
 	}
 	n.expect(200, "PATCH", "/v1/blocked", `{"add":["198.51.100.1","198.51.100.2"],"reason":"drop"}`)
 	n.expect(201, "PUT", "/v1/blocked/account=zeta", `{"reason":"fraud"}`)
-	list := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
+	list := decoded[adminapi.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
 	if len(list.Bans) != 100 || list.Total != 121 || list.Published != 2 {
 		t.Fatalf("got %d bans of %d, and %d published", len(list.Bans), list.Total, list.Published)
 	}
 	if first, second := list.Bans[0], list.Bans[1]; first.Account != "zeta" || first.Source != "manual" || second.Source != "rule_file" {
 		t.Errorf("the list begins with %+v and %+v", first, second)
 	}
-	if all := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans?max=200", "")); len(all.Bans) != 121 {
+	if all := decoded[adminapi.BanList](t, n.expect(200, "GET", "/v1/bans?max=200", "")); len(all.Bans) != 121 {
 		t.Errorf("with max, got %d bans", len(all.Bans))
 	}
 }
@@ -87,7 +87,7 @@ func TestTheListOfBansFollowsChanges(t *testing.T) {
 	n := startHashing(t)
 	expectCounts := func(total, published int) {
 		t.Helper()
-		list := decoded[adminfront.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
+		list := decoded[adminapi.BanList](t, n.expect(200, "GET", "/v1/bans", ""))
 		if len(list.Bans) != total || list.Total != total || list.Published != published {
 			t.Errorf("got %+v, want %d bans and %d published", list, total, published)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/node"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/rules"
@@ -52,7 +52,7 @@ func send(h http.Handler, method, path, body string) *httptest.ResponseRecorder 
 	return w
 }
 
-func patch(t *testing.T, h http.Handler, path, body string) (outcome adminfront.Outcome) {
+func patch(t *testing.T, h http.Handler, path, body string) (outcome adminapi.Outcome) {
 	t.Helper()
 	w := send(h, "PATCH", path, body)
 	if err := json.Unmarshal(w.Body.Bytes(), &outcome); err != nil || w.Code != http.StatusOK {

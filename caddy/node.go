@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
@@ -149,7 +148,7 @@ func (n *pooledNode) useCredentials(in *nodeconfig.Inputs) {
 }
 
 func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
-	cfg := adminfront.Config{Metrics: meter.Handler(n.metrics), IgnorePathCase: in.Settings.IgnorePathCase}
+	cfg := admin.Config{Metrics: meter.Handler(n.metrics), IgnorePathCase: in.Settings.IgnorePathCase}
 	if in.Settings.AdminTokenFile != "" { // without tokens, validation allows only a loopback address
 		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true

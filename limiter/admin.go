@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
@@ -37,7 +36,7 @@ func (l *Limiter) Admin(own ...ringlimit.Gatherer) http.Handler {
 		})
 	}
 	s := e.inputs.Settings
-	cfg := adminfront.Config{Metrics: l.metricsHandler(own), IgnorePathCase: s.IgnorePathCase}
+	cfg := admin.Config{Metrics: l.metricsHandler(own), IgnorePathCase: s.IgnorePathCase}
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/ringlimit/ringlimit/front"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -31,7 +31,7 @@ func TestEveryRouteIsDescribed(t *testing.T) {
 	doc := loadDescription(t)
 	packages := map[port][]string{
 		httpPort:  {"internal/front/gate", "internal/front/httpapi"},
-		adminPort: {"internal/front/adminfront", "internal/admin", "internal/server"},
+		adminPort: {"internal/admin", "internal/server"},
 	}
 	// The admin handler passes these paths to the HTTP port's handler.
 	borrowed := []string{"/v1/check", "/v1/reset", "/v1/usage"}
@@ -145,9 +145,9 @@ func evaluate(node ast.Node, constants map[string]string) (string, bool) {
 func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 	doc := loadDescription(t)
 	for name, value := range map[string]any{
-		"AdminProblem":        adminfront.Refusal{},
-		"Begun":               adminfront.Begun{},
-		"Restored":            adminfront.RestoreReport{},
+		"AdminProblem":        adminapi.Refusal{},
+		"Begun":               adminapi.Begun{},
+		"Restored":            adminapi.RestoreReport{},
 		"Change":              status.Change{},
 		"ClientBlock":         status.Block{},
 		"ClientLimit":         status.ClientLimit{},
@@ -159,16 +159,16 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 		"CustomerResetReport": status.ResetReport{},
 		"ClusterProblem":      status.Problem{},
 		"Counter":             status.Counter{},
-		"UsageLine":           adminfront.UsageLine{},
+		"UsageLine":           adminapi.UsageLine{},
 		"Counts":              status.Counts{},
 		"Departure":           status.Departure{},
 		"Descriptor":          descriptor.Entry{},
 		"DescriptorLimit":     descriptor.Limit{},
 		"Disagreement":        status.Disagreement{},
-		"FieldError":          adminfront.FieldError{},
-		"Member":              adminfront.Member{},
+		"FieldError":          adminapi.FieldError{},
+		"Member":              adminapi.Member{},
 		"NodeStatus":          status.Node{},
-		"Partition":           adminfront.Partition{},
+		"Partition":           adminapi.Partition{},
 		"Problem":             front.Problem{},
 		"Region":              rules.Region{},
 		"RegionLink":          status.Link{},

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
@@ -149,15 +149,15 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 }
 
 // otherSources names the sources of the bans that were not made by hand.
-func otherSources(bans []adminfront.Ban) (sources []string) {
+func otherSources(bans []adminapi.Ban) (sources []string) {
 	for _, ban := range bans {
-		end := endOf(rules.ListEntry{Until: ban.Until}, adminfront.Forever)
+		end := endOf(rules.ListEntry{Until: ban.Until}, adminapi.Forever)
 		switch {
-		case ban.Source == adminfront.RuleFileBan:
+		case ban.Source == adminapi.RuleFileBan:
 			sources = append(sources, ruleFileUntil(end))
-		case ban.Source == adminfront.ListBan && ban.Until.IsZero():
+		case ban.Source == adminapi.ListBan && ban.Until.IsZero():
 			sources = append(sources, fmt.Sprintf("the published list %q", ban.Reason))
-		case ban.Source == adminfront.ListBan:
+		case ban.Source == adminapi.ListBan:
 			sources = append(sources, fmt.Sprintf("the published list %q until %s", ban.Reason, end))
 		}
 	}
@@ -184,7 +184,7 @@ func endOf(e rules.ListEntry, never string) string {
 
 // ruleFileUntil names the rule file as the source of an entry that ends at the given time.
 func ruleFileUntil(end string) string {
-	if end == adminfront.Forever {
+	if end == adminapi.Forever {
 		return "the rule file"
 	}
 	return "the rule file until " + end

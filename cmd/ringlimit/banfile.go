@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/blocklist"
 )
@@ -171,7 +171,7 @@ type changedBlocks struct {
 	DryRun   bool                `json:"dry_run,omitempty"`
 	Examples rules.BlockExamples `json:"examples,omitzero"`
 	Skipped  []rules.Lockout     `json:"skipped,omitempty"`
-	adminfront.Confirmation
+	adminapi.Confirmation
 }
 
 func (c *command) changeNetworks(ctx context.Context, node *apiclient.Client, change rules.BlockChange) (changedBlocks, error) {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -67,8 +67,8 @@ func entriesWithReason(ctx context.Context, node *apiclient.Client, reason strin
 		}
 		for _, ban := range bansOf(ctx, node, e) { // the entry shows only the reason of its longest ban
 			switch {
-			case ban.Source == adminfront.RuleFileBan || !hasReason(ban, reason):
-			case isKey || ban.Source == adminfront.ManualBan && isOneVisitor(e.IP):
+			case ban.Source == adminapi.RuleFileBan || !hasReason(ban, reason):
+			case isKey || ban.Source == adminapi.ManualBan && isOneVisitor(e.IP):
 				entries = append(entries, e)
 			case refusal != nil:
 				return nil, refusal
@@ -79,20 +79,20 @@ func entriesWithReason(ctx context.Context, node *apiclient.Client, reason strin
 }
 
 // bansOf returns the active bans of a stored entry. If the node does not tell their sources, it assumes a manual ban.
-func bansOf(ctx context.Context, node *apiclient.Client, stored rules.ListEntry) []adminfront.Ban {
+func bansOf(ctx context.Context, node *apiclient.Client, stored rules.ListEntry) []adminapi.Ban {
 	bans := node.OwnBans(ctx, stored)
 	if len(bans) > 0 || stored.Expired(time.Now()) {
 		return bans
 	}
-	return []adminfront.Ban{{Source: adminfront.ManualBan, Reason: stored.Reason, Until: stored.Until}}
+	return []adminapi.Ban{{Source: adminapi.ManualBan, Reason: stored.Reason, Until: stored.Until}}
 }
 
-func hasReason(ban adminfront.Ban, reason string) bool {
+func hasReason(ban adminapi.Ban, reason string) bool {
 	return ban.Reason == strings.TrimSpace(reason)
 }
 
 // manualBan returns the active ban that a PUT of the entry would replace.
-func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminfront.Ban, exists bool, err error) {
+func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminapi.Ban, exists bool, err error) {
 	body, err := node.Get(ctx, apiclient.EntityPath(blockName(entry)))
 	if apiclient.IsNotFound(err) {
 		return ban, false, nil
@@ -105,7 +105,7 @@ func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntr
 		return ban, false, err
 	}
 	bans := bansOf(ctx, node, stored)
-	i := slices.IndexFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.ManualBan })
+	i := slices.IndexFunc(bans, func(ban adminapi.Ban) bool { return ban.Source == adminapi.ManualBan })
 	if i < 0 {
 		return ban, false, nil
 	}

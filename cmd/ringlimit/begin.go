@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 )
 
 func (c *command) begin() *cobra.Command {
@@ -32,12 +32,12 @@ each other, they start two clusters that each allow the full limit.`,
 			if err != nil {
 				return err
 			}
-			node.ExtendTimeout(adminfront.BeginTime)
+			node.ExtendTimeout(adminapi.BeginTime)
 			body, err := node.Post(cmd.Context(), "/v1/begin", struct{}{})
 			if err != nil {
 				return err
 			}
-			var begun adminfront.Begun
+			var begun adminapi.Begun
 			return c.out.show(node, body, &begun, func(w io.Writer) {
 				fmt.Fprintf(w, "%s has started serving; members: %s\n", begun.Node, strings.Join(begun.Members, ", "))
 			})

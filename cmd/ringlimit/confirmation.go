@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 )
 
 // warnUnlessStored warns if some nodes have not stored a change.
-func (c *command) warnUnlessStored(result adminfront.Confirmation) {
+func (c *command) warnUnlessStored(result adminapi.Confirmation) {
 	if result.Unconfirmed {
 		fmt.Fprintln(c.stderr, "warning: no other node has stored the change; it may be lost if this node fails")
 	}

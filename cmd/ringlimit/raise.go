@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -191,8 +191,8 @@ func (c *command) raises() *cobra.Command {
 		Example: "  ringlimit raises",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var list adminfront.RaiseList
-			return c.fetch(cmd.Context(), &admin, adminfront.RaisesPath, &list, func(w io.Writer) { raisesText(w, list.Raises) })
+			var list adminapi.RaiseList
+			return c.fetch(cmd.Context(), &admin, adminapi.RaisesPath, &list, func(w io.Writer) { raisesText(w, list.Raises) })
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // mostListedItems is how many names a restore prints of a list that a dry run can show again in full.
@@ -18,7 +18,7 @@ const mostListedItems = 20
 
 func (c *command) restore() *cobra.Command {
 	var admin adminFlags
-	var options adminfront.RestoreOptions
+	var options adminapi.RestoreOptions
 	var replaceRules, keepRules bool
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -34,9 +34,9 @@ lists them. Restoring the same backup again leaves the rules alone.`,
 			case replaceRules && keepRules:
 				return errors.New("--keep-rules: cannot be used with --replace-rules")
 			case replaceRules:
-				options.Rules = adminfront.ReplaceRules
+				options.Rules = adminapi.ReplaceRules
 			case keepRules:
-				options.Rules = adminfront.KeepRules
+				options.Rules = adminapi.KeepRules
 			}
 			return c.restoreFile(cmd, &admin, args[0], options)
 		},
@@ -49,7 +49,7 @@ lists them. Restoring the same backup again leaves the rules alone.`,
 	return cmd
 }
 
-func (c *command) restoreFile(cmd *cobra.Command, admin *adminFlags, path string, options adminfront.RestoreOptions) error {
+func (c *command) restoreFile(cmd *cobra.Command, admin *adminFlags, path string, options adminapi.RestoreOptions) error {
 	node, err := admin.client()
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (c *command) restoreFile(cmd *cobra.Command, admin *adminFlags, path string
 	if err != nil {
 		return err
 	}
-	var report adminfront.RestoreReport
+	var report adminapi.RestoreReport
 	if err := c.out.show(node, body, &report, func(w io.Writer) { printRestoreReport(w, &report, options) }); err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func checkBackup(file *os.File) error {
 	return err
 }
 
-func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminfront.RestoreOptions) {
+func printRestoreReport(w io.Writer, r *adminapi.RestoreReport, options adminapi.RestoreOptions) {
 	created, counters := r.Created.Format(time.RFC3339), plural(r.Counters, "counter")
 	if r.DryRun {
 		printItems(w, "would replace", r.Replaced, mostListedItems)
@@ -118,7 +118,7 @@ func printRestoreReport(w io.Writer, r *adminfront.RestoreReport, options adminf
 }
 
 // printBanned prints one line for each of the first bans, and counts the rest.
-func printBanned(w io.Writer, verb string, r *adminfront.RestoreReport) {
+func printBanned(w io.Writer, verb string, r *adminapi.RestoreReport) {
 	listed := r.Banned[:min(len(r.Banned), mostListedItems)]
 	for _, entry := range listed {
 		fmt.Fprintln(w, verb, printable(entry))

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 )
 
 // deletion is the result of `rules delete` and `unban` with --output json.
@@ -16,11 +16,11 @@ type deletion struct {
 	Entity  string `json:"entity"`
 	Deleted bool   `json:"deleted"`
 
-	RuleFileUntil string `json:"rule_file_until,omitempty"` // see adminfront.RuleFileUntilHeader
+	RuleFileUntil string `json:"rule_file_until,omitempty"` // see adminapi.RuleFileUntilHeader
 
 	PublishedLists []string `json:"published_lists,omitempty"` // those that still ban the address
 
-	adminfront.Confirmation
+	adminapi.Confirmation
 }
 
 // warnedDeletion is a deletion with the node's warnings about it.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -87,7 +87,7 @@ type state struct {
 
 	Warnings []string `json:"warnings,omitempty"`
 
-	adminfront.Confirmation
+	adminapi.Confirmation
 }
 
 func (c *command) getRules() *cobra.Command {

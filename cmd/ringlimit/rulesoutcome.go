@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // changeFlags are the flags of all commands that change one entity.
@@ -43,7 +43,7 @@ const dryRunNotice = "this was a dry run; nothing has changed"
 
 // showOutcome prints the response to a PATCH or a dry run.
 func (c *command) showOutcome(node *apiclient.Client, body []byte) error {
-	var o adminfront.Outcome
+	var o adminapi.Outcome
 	if err := node.Decode(body, &o); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (c *command) showOutcome(node *apiclient.Client, body []byte) error {
 	})
 }
 
-func summaryOf(o adminfront.Outcome) string {
+func summaryOf(o adminapi.Outcome) string {
 	entity := printable(o.Entity)
 	switch {
 	case o.DryRun && len(o.Changes) == 0:

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -140,7 +140,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 }
 
 // networksOf returns the addresses and networks of the bans that have no other field, sorted.
-func networksOf(bans []adminfront.Ban) (networks []string) {
+func networksOf(bans []adminapi.Ban) (networks []string) {
 	for _, ban := range bans {
 		ip, hasIP := strings.CutPrefix(ban.Entry, "ip=")
 		if hasIP && ban.Entry == (rules.ListEntry{IP: ip}).Name() {

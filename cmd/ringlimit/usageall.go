@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/wholefile"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -134,7 +134,7 @@ func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter statu
 		columns = totalColumns
 	}
 	rows := newCounterWriter(c.out.format, columns, out)
-	err = node.AllUsage(ctx, filter, func(line *adminfront.UsageLine) error {
+	err = node.AllUsage(ctx, filter, func(line *adminapi.UsageLine) error {
 		if filter.Previous && line.Total != nil || !filter.Previous && line.Counter != nil {
 			return rows.write(line)
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -26,8 +26,8 @@ import (
 type usageColumns struct {
 	tableHeader, csvHeader []string
 	none                   string // takes the place of an empty table
-	tableRow, csvRow       func(*adminfront.UsageLine) []string
-	object                 func(*adminfront.UsageLine) any
+	tableRow, csvRow       func(*adminapi.UsageLine) []string
+	object                 func(*adminapi.UsageLine) any
 }
 
 // counterColumns are those of usage --all.
@@ -40,12 +40,12 @@ var counterColumns = usageColumns{
 	none:     "no counter matches",
 	tableRow: counterInTable,
 	csvRow:   counterInCSV,
-	object:   func(line *adminfront.UsageLine) any { return line.Counter },
+	object:   func(line *adminapi.UsageLine) any { return line.Counter },
 }
 
 // A counterWriter prints the lines of an export. It writes only whole rows.
 type counterWriter interface {
-	write(*adminfront.UsageLine) error
+	write(*adminapi.UsageLine) error
 	// end follows the last counter of a complete list.
 	end() error
 }
@@ -68,7 +68,7 @@ type counterLines struct {
 	encoder *jsontext.Encoder
 }
 
-func (l counterLines) write(line *adminfront.UsageLine) error {
+func (l counterLines) write(line *adminapi.UsageLine) error {
 	return json.MarshalEncode(l.encoder, l.columns.object(line), json.Deterministic(true))
 }
 
@@ -84,7 +84,7 @@ type counterTable struct {
 	begun   bool
 }
 
-func counterInTable(line *adminfront.UsageLine) []string {
+func counterInTable(line *adminapi.UsageLine) []string {
 	c := line.Counter
 	resets := "-"
 	if c.Used > c.InUse {
@@ -96,7 +96,7 @@ func counterInTable(line *adminfront.UsageLine) []string {
 	}
 }
 
-func (t *counterTable) write(line *adminfront.UsageLine) error {
+func (t *counterTable) write(line *adminapi.UsageLine) error {
 	t.rows = append(t.rows, t.columns.tableRow(line))
 	if len(t.rows) == tableRows {
 		t.flush()
@@ -168,7 +168,7 @@ type counterCSV struct {
 	begun   bool
 }
 
-func counterInCSV(line *adminfront.UsageLine) []string {
+func counterInCSV(line *adminapi.UsageLine) []string {
 	c := line.Counter
 	var regionShare, blockedUntil string
 	if c.RegionShare != nil {
@@ -185,7 +185,7 @@ func counterInCSV(line *adminfront.UsageLine) []string {
 	}
 }
 
-func (f *counterCSV) write(line *adminfront.UsageLine) error {
+func (f *counterCSV) write(line *adminapi.UsageLine) error {
 	return f.writeRows(f.columns.csvRow(line))
 }
 

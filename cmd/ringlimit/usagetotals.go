@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 )
 
 // totalColumns are those of usage --previous.
@@ -15,10 +15,10 @@ var totalColumns = usageColumns{
 	none:        "no usage in the previous period",
 	tableRow:    totalInTable,
 	csvRow:      totalInCSV,
-	object:      func(line *adminfront.UsageLine) any { return line.Total },
+	object:      func(line *adminapi.UsageLine) any { return line.Total },
 }
 
-func totalInTable(line *adminfront.UsageLine) []string {
+func totalInTable(line *adminapi.UsageLine) []string {
 	t := line.Total
 	return []string{
 		tableCell(t.Tier), tableCell(t.Rule), tableCell(whoseCounter(t.Client, t.Account, t.By)),
@@ -26,7 +26,7 @@ func totalInTable(line *adminfront.UsageLine) []string {
 	}
 }
 
-func totalInCSV(line *adminfront.UsageLine) []string {
+func totalInCSV(line *adminapi.UsageLine) []string {
 	t := line.Total
 	return []string{
 		asText(t.Tier), asText(t.Rule), asText(t.Client), asText(t.Account), asText(strings.Join(otherValues(t.By), ",")),

@@ -6,8 +6,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// AllUsage implements adminfront.Cluster.
-func (a cluster) AllUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Counter, float64) error) error {
+// AllUsage implements Cluster.
+func (a nodeCluster) AllUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Counter, float64) error) error {
 	n, err := a.get()
 	if err != nil {
 		return err
@@ -15,8 +15,8 @@ func (a cluster) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 	return n.AllUsage(ctx, filter, visit)
 }
 
-// PreviousUsage implements adminfront.Cluster.
-func (a cluster) PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Total, float64) error) error {
+// PreviousUsage implements Cluster.
+func (a nodeCluster) PreviousUsage(ctx context.Context, filter status.CounterFilter, visit func([]status.Total, float64) error) error {
 	n, err := a.get()
 	if err != nil {
 		return err

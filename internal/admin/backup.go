@@ -9,14 +9,13 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// Backup implements adminfront.Cluster.
-func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer) error {
+// Backup implements Cluster.
+func (a nodeCluster) Backup(ctx context.Context, by Author, to io.Writer) error {
 	n, err := a.get()
 	if err != nil {
 		return err
@@ -29,8 +28,8 @@ func (a cluster) Backup(ctx context.Context, by adminfront.Author, to io.Writer)
 	return nil
 }
 
-// PartialBackup implements adminfront.Cluster.
-func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.Writer) error {
+// PartialBackup implements Cluster.
+func (a nodeCluster) PartialBackup(ctx context.Context, by Author, to io.Writer) error {
 	n, err := a.get()
 	if err != nil {
 		return err
@@ -48,17 +47,17 @@ func (a cluster) PartialBackup(ctx context.Context, by adminfront.Author, to io.
 	return nil
 }
 
-// Restore implements adminfront.Cluster.
-func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Reader, options adminfront.RestoreOptions) (adminfront.RestoreReport, error) {
+// Restore implements Cluster.
+func (a nodeCluster) Restore(ctx context.Context, by Author, from io.Reader, options RestoreOptions) (RestoreReport, error) {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.RestoreReport{}, err
+		return RestoreReport{}, err
 	}
 	r, err := n.Backups().Restore(ctx, from, backups.RestoreOptions{
 		Author:       by.String(),
 		DryRun:       options.DryRun,
-		ReplaceRules: options.Rules == adminfront.ReplaceRules,
-		KeepRules:    options.Rules == adminfront.KeepRules,
+		ReplaceRules: options.Rules == ReplaceRules,
+		KeepRules:    options.Rules == KeepRules,
 	})
 	if !options.DryRun {
 		rules.LogChanges(a.audit, by.String(), n.Rules().ForLog(r.Changes))
@@ -66,14 +65,14 @@ func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Read
 		err = withReplaced(err, r.Replaced)
 	}
 	if err != nil {
-		return adminfront.RestoreReport{}, backupProblem(err)
+		return RestoreReport{}, backupProblem(err)
 	}
 	var banned []string
 	for _, entry := range r.Banned[:min(len(r.Banned), maxNamed)] {
 		banned = append(banned, entry.Name)
 	}
-	return adminfront.RestoreReport{
-		Restored: adminfront.Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired},
+	return RestoreReport{
+		Restored: Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired},
 		DryRun:   options.DryRun,
 		Partial:  r.Partial,
 		Repeated: r.Repeated,
@@ -88,7 +87,7 @@ func (a cluster) Restore(ctx context.Context, by adminfront.Author, from io.Read
 	}, nil
 }
 
-func (a cluster) logRestore(by adminfront.Author, r *backups.Restored, err error) {
+func (a nodeCluster) logRestore(by Author, r *backups.Restored, err error) {
 	switch {
 	case err != nil:
 		a.audit.Warn("a restore failed", "by", by.String(), "error", err)

@@ -6,20 +6,19 @@ import (
 	"time"
 	"weak"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// ListBans implements adminfront.Rules.
-func (e *Editor) ListBans(most int) (adminfront.BanList, error) {
+// ListBans implements Rules.
+func (e *Editor) ListBans(most int) (BanList, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.BanList{}, err
+		return BanList{}, err
 	}
 	order := e.banOrderAt(n, time.Now())
-	list := adminfront.BanList{Total: len(order.names), Published: order.published}
+	list := BanList{Total: len(order.names), Published: order.published}
 	for _, name := range order.names[:min(len(order.names), most)] {
 		if block, ok := blockOf(n, blockedName(name)); ok {
 			list.Bans = append(list.Bans, block)

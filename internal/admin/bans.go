@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
@@ -20,8 +19,8 @@ func blockedName(entry string) rules.EntityName {
 	return rules.EntityName{Kind: rules.BlockedEntity, Name: entry}
 }
 
-// Bans implements adminfront.Rules.
-func (e *Editor) Bans(entry string) []adminfront.Ban {
+// Bans implements Rules.
+func (e *Editor) Bans(entry string) []Ban {
 	n, err := e.get()
 	if err != nil {
 		return nil
@@ -29,32 +28,32 @@ func (e *Editor) Bans(entry string) []adminfront.Ban {
 	return bansOf(n, entry)
 }
 
-func bansOf(n *node.Node, entry string) (bans []adminfront.Ban) {
+func bansOf(n *node.Node, entry string) (bans []Ban) {
 	for _, ban := range n.Bans(blockedName(entry)) {
-		bans = append(bans, adminfront.Ban{Entry: entry, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
+		bans = append(bans, Ban{Entry: entry, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
 	}
 	return bans
 }
 
-// PreviewBan implements adminfront.Rules.
-func (e *Editor) PreviewBan(asked adminfront.BanRequest) (adminfront.BanPreview, error) {
+// PreviewBan implements Rules.
+func (e *Editor) PreviewBan(asked BanRequest) (BanPreview, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.BanPreview{}, err
+		return BanPreview{}, err
 	}
 	preview, err := previewBan(n, asked, time.Now())
 	if err != nil {
-		return preview, e.problemOf(n, adminfront.Entity{Kind: adminfront.Blocked, Name: asked.Entry}, err)
+		return preview, e.problemOf(n, Entity{Kind: Blocked, Name: asked.Entry}, err)
 	}
 	return preview, nil
 }
 
-func previewBan(n *node.Node, asked adminfront.BanRequest, now time.Time) (adminfront.BanPreview, error) {
+func previewBan(n *node.Node, asked BanRequest, now time.Time) (BanPreview, error) {
 	body, _ := json.Marshal(map[string]string{"until": asked.Until}) // strings only
 	name := blockedName(asked.Entry)
 	entry, err := n.Rules().PlaceListEntry(name, body)
 	if err != nil {
-		return adminfront.BanPreview{}, err
+		return BanPreview{}, err
 	}
 	typed, _ := new(rules.Set).PlaceListEntry(name, body) // the same entry, but with the key in place of its hash
 	p := &banPreview{node: n, entry: entry, key: typed.Client, now: now}
@@ -64,12 +63,12 @@ func previewBan(n *node.Node, asked adminfront.BanRequest, now time.Time) (admin
 	}
 	reach := reachOf(n, entry)
 	for _, block := range reach.blocks {
-		if block.IP != "" && !slices.ContainsFunc(p.Bans, func(ban adminfront.Ban) bool { return ban.Entry == block.Entry }) {
+		if block.IP != "" && !slices.ContainsFunc(p.Bans, func(ban Ban) bool { return ban.Entry == block.Entry }) {
 			p.Bans = append(p.Bans, bansOf(n, block.Entry)...)
 		}
 	}
 	dryRun := live.Precondition{DryRun: true}
-	if asked.Action == adminfront.BlockAction {
+	if asked.Action == BlockAction {
 		_, err = n.PutListEntry(name, body, dryRun)
 		p.describeBlock()
 		p.Warnings = append(p.Warnings, reach.sentences()...)
@@ -102,7 +101,7 @@ func entriesAround(set *rules.Set, entry rules.ListEntry, key string, now time.T
 
 // banPreview collects the sentences about a change of one entry.
 type banPreview struct {
-	adminfront.BanPreview
+	BanPreview
 	node  *node.Node
 	entry rules.ListEntry // as it is stored
 	key   string          // the entry's client as the caller named it
@@ -126,7 +125,7 @@ func (p *banPreview) subject() string {
 }
 
 // split returns the entry's own bans from one source, and all other bans.
-func (p *banPreview) split(source string) (own, others []adminfront.Ban) {
+func (p *banPreview) split(source string) (own, others []Ban) {
 	for _, ban := range p.Bans {
 		if ban.Source == source && ban.Entry == p.entry.Name() {
 			own = append(own, ban)
@@ -140,7 +139,7 @@ func (p *banPreview) split(source string) (own, others []adminfront.Ban) {
 func (p *banPreview) describeBlock() {
 	p.Possible = true
 	p.say("All requests from %s will be denied until %s.", p.subject(), endOr(p.entry.Until, "it is unbanned"))
-	replaced, others := p.split(adminfront.ManualBan)
+	replaced, others := p.split(ManualBan)
 	p.describeOthers(replaced, "This replaces %s.")
 	p.describeOthers(others, "Requests are also denied by %s.")
 
@@ -155,11 +154,11 @@ func (p *banPreview) describeBlock() {
 
 func (p *banPreview) describeUnblock() {
 	p.Possible = true
-	ended, others := p.split(adminfront.ManualBan)
+	ended, others := p.split(ManualBan)
 	if len(ended) > 0 {
 		p.describeOthers(ended, "This ends %s.")
 	} else {
-		ended, others = p.split(adminfront.RuleFileBan)
+		ended, others = p.split(RuleFileBan)
 		p.describeOthers(ended, "This lifts %s. Also remove it from the file, or editing it there restores it.")
 	}
 	p.describeOthers(others, "Requests will still be denied by %s.")
@@ -169,13 +168,13 @@ func (p *banPreview) describeUnblock() {
 }
 
 // describeOthers adds a sentence for each ban.
-func (p *banPreview) describeOthers(bans []adminfront.Ban, sentence string) {
+func (p *banPreview) describeOthers(bans []Ban, sentence string) {
 	for _, ban := range bans {
 		text := "the manual ban"
 		switch ban.Source {
-		case adminfront.ListBan:
+		case ListBan:
 			text = fmt.Sprintf("the ban from the published list %q", ban.Reason)
-		case adminfront.RuleFileBan:
+		case RuleFileBan:
 			text = "the ban from the rule file"
 		}
 		if ban.Entry != p.entry.Name() {
@@ -193,7 +192,7 @@ func endOr(until time.Time, never string) string {
 }
 
 // whyStillListed explains why a deletion has left an entry of blocked or exempt alone.
-func whyStillListed(n *node.Node, e adminfront.Entity) string {
+func whyStillListed(n *node.Node, e Entity) string {
 	for _, ban := range n.Bans(nameOf(e)) {
 		if ban.Source == rules.ListBan {
 			return fmt.Sprintf("the entry has no manual ban, but the published list %q has it; "+

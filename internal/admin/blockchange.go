@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
@@ -18,19 +17,19 @@ type ChangedBlocks struct {
 	Warnings []string            `json:"warnings,omitempty"`
 }
 
-// ChangeBlocks implements adminfront.Rules. It logs one line, because a list may have very many entries.
-func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Document, error) {
+// ChangeBlocks implements Rules. It logs one line, because a list may have very many entries.
+func (e *Editor) ChangeBlocks(w Write, body []byte) (Document, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Document{}, err
+		return Document{}, err
 	}
 	if !e.lock(w.Abandoned) {
-		return adminfront.Document{}, e.problemOf(n, w.Entity, live.ErrAbandoned)
+		return Document{}, e.problemOf(n, w.Entity, live.ErrAbandoned)
 	}
 	defer e.unlock()
 	changed, err := n.ChangeBlocks(w.Author.String(), body, w.Abandoned)
 	if err != nil {
-		return adminfront.Document{}, e.problemOf(n, w.Entity, err)
+		return Document{}, e.problemOf(n, w.Entity, err)
 	}
 	counts := changed.Counts
 	warnings := describeLockouts(changed.Lockouts)
@@ -42,7 +41,7 @@ func (e *Editor) ChangeBlocks(w adminfront.Write, body []byte) (adminfront.Docum
 		}
 	}
 	result, err := json.Marshal(ChangedBlocks{counts, changed.DryRun, changed.Examples, warnings})
-	return adminfront.Document{Body: result, Confirmation: adminfront.Confirmation(changed.Confirmation)}, err
+	return Document{Body: result, Confirmation: Confirmation(changed.Confirmation)}, err
 }
 
 // maxNamedLockouts is how many networks the warnings about one change name.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/limit"
@@ -12,10 +11,10 @@ import (
 
 // ServeChecks makes the admin API pass checks, resets and usage reports to checker. api has the other settings of
 // their handlers.
-func ServeChecks(cfg *adminfront.Config, checker backend.Node, api httpapi.Config) {
+func ServeChecks(cfg *Config, checker backend.Node, api httpapi.Config) {
 	api.Checker = checker
 	cfg.Checks = httpapi.New(api)
-	cfg.Resets = func(by adminfront.Author) http.Handler {
+	cfg.Resets = func(by Author) http.Handler {
 		resets := api
 		resets.Checker = authoredResets{checker, by}
 		return httpapi.New(resets)
@@ -25,7 +24,7 @@ func ServeChecks(cfg *adminfront.Config, checker backend.Node, api httpapi.Confi
 // authoredResets names the author of each reset.
 type authoredResets struct {
 	backend.Node
-	by adminfront.Author
+	by Author
 }
 
 func (a authoredResets) ResetWith(ctx context.Context, req backend.ResetRequest) (limit.ResetResult, error) {

@@ -1,5 +1,3 @@
-// Package admin connects the admin API of package adminfront to a node: for the command, and for
-// programs that embed one.
 package admin
 
 import (
@@ -12,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -25,22 +22,22 @@ import (
 type Node func() (*node.Node, error)
 
 // Handler completes cfg with what leads to the editor's node, and returns the admin API.
-func Handler(cfg adminfront.Config, e *Editor, identity *httpfront.Identity) http.Handler {
-	c := cluster{e.get, identity, e.audit}
+func Handler(cfg Config, e *Editor, identity *httpfront.Identity) http.Handler {
+	c := nodeCluster{e.get, identity, e.audit}
 	cfg.Cluster, cfg.Begin, cfg.Status, cfg.Rules = c, c.Begin, c.Status, e
 	cfg.IPv6Prefix, cfg.Logger = (*gate.Identity)(identity).IPv6Prefix(), e.log
-	return adminfront.New(cfg)
+	return New(cfg)
 }
 
-// cluster gives the admin API access to the node, once it exists.
-type cluster struct {
+// nodeCluster gives the admin API access to the node, once it exists.
+type nodeCluster struct {
 	get      Node
 	identity *httpfront.Identity
 	audit    *slog.Logger // notes which caller told the node to begin
 }
 
-// Members implements adminfront.Cluster.
-func (a cluster) Members() []adminfront.Member {
+// Members implements Cluster.
+func (a nodeCluster) Members() []Member {
 	n, err := a.get()
 	if err != nil {
 		return nil
@@ -48,14 +45,14 @@ func (a cluster) Members() []adminfront.Member {
 	return each.Map(n.Members(), adminMember)
 }
 
-func adminMember(m membership.Member) adminfront.Member {
+func adminMember(m membership.Member) Member {
 	var digest string
 	if m.Rules.Digest != 0 {
 		digest = fmt.Sprintf("%016x", m.Rules.Digest)
 	}
-	var secrets adminfront.SecretIDs
+	var secrets SecretIDs
 	copy(secrets[:], m.SecretIDs())
-	return adminfront.Member{
+	return Member{
 		ID:     string(m.ID),
 		State:  m.State.String(),
 		Addr:   m.HTTP,
@@ -73,19 +70,19 @@ func adminMember(m membership.Member) adminfront.Member {
 	}
 }
 
-// Ring implements adminfront.Cluster. It reads the partitions one after the other, so they may
+// Ring implements Cluster. It reads the partitions one after the other, so they may
 // differ by a moment while the ring changes.
-func (a cluster) Ring() (adminfront.Ring, error) {
+func (a nodeCluster) Ring() (Ring, error) {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.Ring{}, err
+		return Ring{}, err
 	}
-	r := adminfront.Ring{Node: n.Name(), Fingerprint: n.RingFingerprint()}
+	r := Ring{Node: n.Name(), Fingerprint: n.RingFingerprint()}
 	for _, id := range membership.NewView(n.Members()).Owners() {
 		r.Members = append(r.Members, string(id))
 	}
 	for _, p := range n.Partitions() {
-		r.Partitions = append(r.Partitions, adminfront.Partition{
+		r.Partitions = append(r.Partitions, Partition{
 			Partition: p.Partition,
 			Phase:     p.Phase,
 			Owner:     string(p.Owner),
@@ -98,17 +95,17 @@ func (a cluster) Ring() (adminfront.Ring, error) {
 	return r, nil
 }
 
-// Locate implements adminfront.Cluster. A client may be counted under several names and in several tiers.
+// Locate implements Cluster. A client may be counted under several names and in several tiers.
 // Locate shows the counter with the least left, or that of the requested key if none was used.
-func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Location, error) {
+func (a nodeCluster) Locate(ctx context.Context, req limit.Request) (Location, error) {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.Location{}, err
+		return Location{}, err
 	}
 	reader := a.nameReader(n)
 	a.setIP(&req, reader)
 	if err := checkKey(ctx, n, req); err != nil {
-		return adminfront.Location{}, err
+		return Location{}, err
 	}
 	var readings []limit.Request
 	if hasHashedEntry(n, req) { // the key is probably a secret, so its hash is shown if neither form was used
@@ -121,11 +118,11 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 		req.Tier = tier
 		readings = append(readings, reader.Read(req)...)
 	}
-	var best adminfront.Location
+	var best Location
 	for i, req := range readings {
 		at, err := n.Locate(ctx, req)
 		if err != nil {
-			return adminfront.Location{}, err
+			return Location{}, err
 		}
 		if i == 0 || leavesLess(&at.Verdict, &best.Verdict) {
 			best = shownLocation(&at)
@@ -134,7 +131,7 @@ func (a cluster) Locate(ctx context.Context, req limit.Request) (adminfront.Loca
 	}
 	if best.Verdict.Allowed && !best.Exempt && req.Limit == nil && req.Key != "" {
 		if denial, ok := denialInCode(ctx, n, req); ok {
-			return adminfront.Location{Key: best.Key, Verdict: denial}, nil
+			return Location{Key: best.Key, Verdict: denial}, nil
 		}
 	}
 	return best, nil
@@ -150,22 +147,22 @@ func hasHashedEntry(n *node.Node, req limit.Request) bool {
 	return listed != "" && listed != req.Key
 }
 
-// LocateDescriptor implements adminfront.Cluster.
-func (a cluster) LocateDescriptor(ctx context.Context, domain, descriptor string) (adminfront.Location, error) {
+// LocateDescriptor implements Cluster.
+func (a nodeCluster) LocateDescriptor(ctx context.Context, domain, descriptor string) (Location, error) {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.Location{}, err
+		return Location{}, err
 	}
 	at, err := n.LocateDescriptor(ctx, domain, descriptor)
 	return shownLocation(&at), err
 }
 
-func shownLocation(at *node.Location) adminfront.Location {
-	shown := adminfront.Location{Key: at.Name, Partition: at.Partition, Owner: string(at.Owner), Verdict: at.Verdict}
+func shownLocation(at *node.Location) Location {
+	shown := Location{Key: at.Name, Partition: at.Partition, Owner: string(at.Owner), Verdict: at.Verdict}
 	if at.Holding != nil {
-		shown.Holding = new(adminfront.Holding)
+		shown.Holding = new(Holding)
 		for _, h := range at.Holding.Shares {
-			shown.Holding.Holders = append(shown.Holding.Holders, adminfront.Holder{Node: string(h.Node), Holds: h.Holds, Units: h.Units, Oldest: h.Oldest})
+			shown.Holding.Holders = append(shown.Holding.Holders, Holder{Node: string(h.Node), Holds: h.Holds, Units: h.Units, Oldest: h.Oldest})
 		}
 	}
 	return shown
@@ -182,8 +179,8 @@ func leavesLess(v, w *limit.Verdict) bool {
 	return float64(v.Remaining)/float64(max(v.Limit, 1)) < float64(w.Remaining)/float64(max(w.Limit, 1))
 }
 
-// Status is for adminfront.Config.
-func (a cluster) Status(ctx context.Context) (status.Cluster, error) {
+// Status is for Config.
+func (a nodeCluster) Status(ctx context.Context) (status.Cluster, error) {
 	n, err := a.get()
 	if err != nil {
 		return status.Cluster{}, err
@@ -191,23 +188,23 @@ func (a cluster) Status(ctx context.Context) (status.Cluster, error) {
 	return n.Status(ctx), nil
 }
 
-// Begin is for adminfront.Config.
-func (a cluster) Begin(ctx context.Context, by adminfront.Author) (adminfront.Begun, error) {
+// Begin is for Config.
+func (a nodeCluster) Begin(ctx context.Context, by Author) (Begun, error) {
 	n, err := a.get()
 	if err != nil {
-		return adminfront.Begun{}, err
+		return Begun{}, err
 	}
 	a.audit.Info("received the command to start serving without the missing nodes", "by", by.String())
 	err = n.Begin(ctx)
 	switch {
 	case errors.Is(err, node.ErrLeft):
-		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
+		return Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
 	case err != nil && ctx.Err() != nil:
-		return adminfront.Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", err.Error())
+		return Begun{}, front.NewProblem(http.StatusServiceUnavailable, "", err.Error())
 	case err != nil:
-		return adminfront.Begun{}, front.NewProblem(http.StatusConflict, "", err.Error())
+		return Begun{}, front.NewProblem(http.StatusConflict, "", err.Error())
 	}
-	begun := adminfront.Begun{Node: n.Name()}
+	begun := Begun{Node: n.Name()}
 	for _, m := range n.Members() {
 		begun.Members = append(begun.Members, string(m.ID))
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -55,64 +54,64 @@ func NewEditor(node Node, log, audit *slog.Logger) *Editor {
 	return &Editor{get: node, log: log, audit: audit, turn: make(chan struct{}, 1)}
 }
 
-// All implements adminfront.Rules. It reads the tag first: if the rules change in between,
+// All implements Rules. It reads the tag first: if the rules change in between,
 // clients only fetch them once more than needed.
-func (e *Editor) All() (adminfront.Document, error) {
+func (e *Editor) All() (Document, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Document{}, err
+		return Document{}, err
 	}
 	tag := n.RulesETag()
-	return adminfront.Document{ETag: tag, Body: n.LimitsJSON()}, nil
+	return Document{ETag: tag, Body: n.LimitsJSON()}, nil
 }
 
-// Get implements adminfront.Rules.
-func (e *Editor) Get(of adminfront.Entity) (adminfront.Document, error) {
+// Get implements Rules.
+func (e *Editor) Get(of Entity) (Document, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Document{}, err
+		return Document{}, err
 	}
 	if doc, ok := document(n, of); ok {
 		return doc, nil
 	}
-	return adminfront.Document{}, notFound(of)
+	return Document{}, notFound(of)
 }
 
-func notFound(of adminfront.Entity) error {
+func notFound(of Entity) error {
 	problem := "there is no such " + string(of.Kind) + "; /v1/limits lists all rules"
 	switch of.Kind {
-	case adminfront.Client:
+	case Client:
 		problem = "the client has no override; its tier's rules apply"
-	case adminfront.Account:
+	case Account:
 		problem = "the account has no entry; /v1/limits lists all entries"
-	case adminfront.Raise:
+	case Raise:
 		problem = "there is no such raise; /v1/raises lists all raises"
-	case adminfront.Regions:
+	case Regions:
 		problem = "the rules list no regions"
-	case adminfront.Blocked, adminfront.Exempt:
+	case Blocked, Exempt:
 		problem = "there is no such entry; /v1/" + string(of.Kind) + " lists all entries"
 	}
 	return front.NewProblem(http.StatusNotFound, string(of.Kind), problem)
 }
 
-// Change implements adminfront.Rules.
-func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
+// Change implements Rules.
+func (e *Editor) Change(c Change) (Outcome, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Outcome{}, err
+		return Outcome{}, err
 	}
 	findUsed := sync.OnceValue(func() consequence.UsedLimits { return usedLimits(n, c.Entity.Name) })
 	if err := checkRaise(n, c, findUsed); err != nil {
-		return adminfront.Outcome{}, err
+		return Outcome{}, err
 	}
 	earlier := n.Rules()
 	written, err := e.write(n, c)
 	if err != nil {
-		failed := adminfront.Outcome{Confirmation: adminfront.Confirmation(written.Confirmation)}
+		failed := Outcome{Confirmation: Confirmation(written.Confirmation)}
 		if errors.Is(err, live.ErrNotFound) && isListed(n, c.Entity) {
 			return failed, front.NewProblem(http.StatusNotFound, string(c.Entity.Kind), whyStillListed(n, c.Entity))
 		}
-		return failed, e.problemOf(n, adminfront.Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
+		return failed, e.problemOf(n, Entity{Kind: c.Entity.Kind, Name: cmp.Or(written.Name, c.Entity.Name)}, err)
 	}
 	outcome := outcomeOf(n, earlier, c, written, findUsed)
 	if !c.DryRun {
@@ -122,7 +121,7 @@ func (e *Editor) Change(c adminfront.Change) (adminfront.Outcome, error) {
 }
 
 // write makes and logs a change, or tries it.
-func (e *Editor) write(n *node.Node, c adminfront.Change) (written rulebook.Written, err error) {
+func (e *Editor) write(n *node.Node, c Change) (written rulebook.Written, err error) {
 	if !e.lock(c.Abandoned) {
 		return written, live.ErrAbandoned
 	}
@@ -143,7 +142,7 @@ func (e *Editor) write(n *node.Node, c adminfront.Change) (written rulebook.Writ
 	return written, err
 }
 
-// StoredKey implements adminfront.Rules. Until the node has started, it hides every key.
+// StoredKey implements Rules. Until the node has started, it hides every key.
 func (e *Editor) StoredKey(key string) string {
 	n, err := e.get()
 	if err != nil {
@@ -152,13 +151,13 @@ func (e *Editor) StoredKey(key string) string {
 	return n.Rules().LoggedKey(key)
 }
 
-// Confirm implements adminfront.Rules.
-func (e *Editor) Confirm() (adminfront.Confirmation, error) {
+// Confirm implements Rules.
+func (e *Editor) Confirm() (Confirmation, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Confirmation{}, err
+		return Confirmation{}, err
 	}
-	return adminfront.Confirmation(n.ConfirmRules()), nil
+	return Confirmation(n.ConfirmRules()), nil
 }
 
 // onlyInRuleFile explains why a repeated deletion does nothing.
@@ -166,7 +165,7 @@ const onlyInRuleFile = "the entry is already deleted, and only the rule file's e
 	"to lift that one, remove it from the file, or delete it with its ETag in If-Match"
 
 // isListed reports whether an entity is an existing entry of blocked or exempt.
-func isListed(n *node.Node, e adminfront.Entity) bool {
+func isListed(n *node.Node, e Entity) bool {
 	if !e.Kind.IsList() {
 		return false
 	}
@@ -197,71 +196,71 @@ func (e *Editor) Apply(set *rules.Set, by string) error {
 	return err
 }
 
-func document(n *node.Node, of adminfront.Entity) (adminfront.Document, bool) {
+func document(n *node.Node, of Entity) (Document, bool) {
 	switch of.Kind {
-	case adminfront.Blocked, adminfront.Exempt:
+	case Blocked, Exempt:
 		return listDocument(n, of)
-	case adminfront.Raise:
+	case Raise:
 		return raiseDocument(n, of.Name)
-	case adminfront.Regions:
+	case Regions:
 		body, etag, ok := n.Regions()
-		return adminfront.Document{Body: body, ETag: etag}, ok
-	case adminfront.Domain:
+		return Document{Body: body, ETag: etag}, ok
+	case Domain:
 		body, etag, ok := n.Domain(of.Name)
-		return adminfront.Document{Body: body, ETag: etag}, ok
-	case adminfront.Account:
+		return Document{Body: body, ETag: etag}, ok
+	case Account:
 		body, etag, ok := n.Account(of.Name)
-		return adminfront.Document{Body: body, ETag: etag}, ok
-	case adminfront.Client:
+		return Document{Body: body, ETag: etag}, ok
+	case Client:
 		body, etag, ok := n.Client(of.Name)
-		return adminfront.Document{Body: body, ETag: etag, Name: n.Rules().EntryOf(of.Name).Name}, ok
+		return Document{Body: body, ETag: etag, Name: n.Rules().EntryOf(of.Name).Name}, ok
 	}
 	body, etag, ok := n.Limits(of.Name)
-	return adminfront.Document{Body: body, ETag: etag}, ok
+	return Document{Body: body, ETag: etag}, ok
 }
 
-func preconditionOf(c adminfront.Change) live.Precondition {
+func preconditionOf(c Change) live.Precondition {
 	return live.Precondition{IfMatch: c.IfMatch, IfNoneMatch: c.IfNoneMatch, Abandoned: c.Abandoned, DryRun: c.DryRun, Author: c.Author.String()}
 }
 
-func put(n *node.Node, of adminfront.Entity, body []byte, p live.Precondition) (rulebook.Written, error) {
+func put(n *node.Node, of Entity, body []byte, p live.Precondition) (rulebook.Written, error) {
 	switch of.Kind {
-	case adminfront.Blocked, adminfront.Exempt:
+	case Blocked, Exempt:
 		return n.PutListEntry(nameOf(of), body, p)
-	case adminfront.Raise:
+	case Raise:
 		return n.PutRaise(of.Name, body, p)
-	case adminfront.Regions:
+	case Regions:
 		return n.PutRegions(body, p)
-	case adminfront.Domain:
+	case Domain:
 		return n.PutDomain(of.Name, body, p)
-	case adminfront.Account:
+	case Account:
 		return n.PutAccount(of.Name, body, p)
-	case adminfront.Client:
+	case Client:
 		return n.PutClient(of.Name, body, p)
 	}
 	return n.PutLimits(of.Name, body, p)
 }
 
-func remove(n *node.Node, of adminfront.Entity, p live.Precondition) (rulebook.Written, error) {
+func remove(n *node.Node, of Entity, p live.Precondition) (rulebook.Written, error) {
 	switch of.Kind {
-	case adminfront.Blocked, adminfront.Exempt:
+	case Blocked, Exempt:
 		return n.DeleteListEntry(nameOf(of), p)
-	case adminfront.Raise:
+	case Raise:
 		return n.DeleteRaise(of.Name, p)
-	case adminfront.Regions:
+	case Regions:
 		return n.DeleteRegions(p)
-	case adminfront.Domain:
+	case Domain:
 		return n.DeleteDomain(of.Name, p)
-	case adminfront.Account:
+	case Account:
 		return n.DeleteAccount(of.Name, p)
-	case adminfront.Client:
+	case Client:
 		return n.DeleteClient(of.Name, p)
 	}
 	return n.DeleteLimits(of.Name, p)
 }
 
 // problemOf returns the response of the admin API to a change that failed.
-func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error {
+func (e *Editor) problemOf(n *node.Node, of Entity, err error) error {
 	bad, isBad := errors.AsType[*rules.Error](err)
 	_, isInput := errors.AsType[*limit.InputError](err)
 	_, isProblem := errors.AsType[*front.Problem](err)
@@ -292,9 +291,9 @@ func (e *Editor) problemOf(n *node.Node, of adminfront.Entity, err error) error 
 
 func badRules(bad *rules.Error) error {
 	first := bad.Problems[0]
-	r := &adminfront.Refusal{Problem: front.NewProblem(http.StatusBadRequest, first.Field, FieldLine(first.Field, first.Text))}
+	r := &Refusal{Problem: front.NewProblem(http.StatusBadRequest, first.Field, FieldLine(first.Field, first.Text))}
 	for _, p := range bad.Problems {
-		r.Errors = append(r.Errors, adminfront.FieldError{Field: p.Field, Detail: p.Text, Line: p.Line, Column: p.Column})
+		r.Errors = append(r.Errors, FieldError{Field: p.Field, Detail: p.Text, Line: p.Line, Column: p.Column})
 	}
 	return r
 }
@@ -320,7 +319,7 @@ func inUse(set *rules.Set, tier string) error {
 		members = append(members, english.Plural(n, "account", ""))
 	}
 	problem := front.NewProblem(http.StatusConflict, "tier", strings.Join(members, " and ")+" in this tier; move them to another tier first")
-	return &adminfront.Refusal{Problem: problem, Clients: someOf(set.ClientsOf(tier)), Accounts: someOf(set.AccountsOf(tier))}
+	return &Refusal{Problem: problem, Clients: someOf(set.ClientsOf(tier)), Accounts: someOf(set.AccountsOf(tier))}
 }
 
 // someOf returns up to maxNamed of the names, sorted.
@@ -336,7 +335,7 @@ func someOf(names iter.Seq[string]) (some []string) {
 }
 
 // logWrite logs the changes of a PUT or DELETE.
-func (e *Editor) logWrite(earlier, set *rules.Set, w adminfront.Write, written rulebook.Written) {
+func (e *Editor) logWrite(earlier, set *rules.Set, w Write, written rulebook.Written) {
 	by := w.Author.String()
 	name := rules.EntityName{Kind: rules.EntityKind(w.Entity.Kind), Name: written.Name}
 	changes := changesOf(earlier, set, name, written)

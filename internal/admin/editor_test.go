@@ -7,7 +7,6 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
@@ -23,7 +22,7 @@ func TestAuditOfWhatCannotBeRead(t *testing.T) {
 		if is != "" {
 			written.Is = []byte(is)
 		}
-		e.logWrite(new(rules.Set), new(rules.Set), adminfront.Write{Entity: adminfront.Entity{Kind: adminfront.Tier, Name: "free"}, Author: adminfront.Author{Address: "x", Token: true}}, written)
+		e.logWrite(new(rules.Set), new(rules.Set), Write{Entity: Entity{Kind: Tier, Name: "free"}, Author: Author{Address: "x", Token: true}}, written)
 		var line map[string]string
 		err := json.Unmarshal(log.Bytes(), &line) // fails for two lines
 		delete(line, "time")

@@ -3,34 +3,33 @@ package admin
 import (
 	"encoding/json"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
-func nameOf(of adminfront.Entity) rules.EntityName {
+func nameOf(of Entity) rules.EntityName {
 	return rules.EntityName{Kind: rules.EntityKind(of.Kind), Name: of.Name}
 }
 
 // listDocument returns an entry of blocked or exempt, or the whole list if the name is empty.
-func listDocument(n *node.Node, of adminfront.Entity) (adminfront.Document, bool) {
+func listDocument(n *node.Node, of Entity) (Document, bool) {
 	name := nameOf(of)
 	if of.Name == "" {
 		tag := n.RulesETag() // first; see Editor.All
-		return adminfront.Document{ETag: tag, Body: n.Rules().ListJSON(name.Kind)}, true
+		return Document{ETag: tag, Body: n.Rules().ListJSON(name.Kind)}, true
 	}
 	body, etag, ok := n.ListEntry(name)
 	stored, _ := n.Rules().FindListEntry(name) // ok is false for an invalid name
-	return adminfront.Document{Body: body, ETag: etag, Name: stored.Name}, ok
+	return Document{Body: body, ETag: etag, Name: stored.Name}, ok
 }
 
-// BlockedFor implements adminfront.Rules.
-func (e *Editor) BlockedFor(reason string) (adminfront.Document, error) {
+// BlockedFor implements Rules.
+func (e *Editor) BlockedFor(reason string) (Document, error) {
 	n, err := e.get()
 	if err != nil {
-		return adminfront.Document{}, err
+		return Document{}, err
 	}
 	tag := n.RulesETag() // first; see Editor.All
 	body, err := json.Marshal(map[rules.EntityKind]any{rules.BlockedEntity: n.BlockedFor(reason)})
-	return adminfront.Document{ETag: tag, Body: body}, err
+	return Document{ETag: tag, Body: body}, err
 }

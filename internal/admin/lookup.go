@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
 	"github.com/ringlimit/ringlimit/internal/base/requests"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -16,8 +15,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Lookup implements adminfront.Cluster.
-func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
+// Lookup implements Cluster.
+func (a nodeCluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
 	n, err := a.get()
 	if err != nil {
 		return status.Lookup{}, err
@@ -36,8 +35,8 @@ func (a cluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, 
 	return found, nil
 }
 
-// FindCustomer implements adminfront.Cluster.
-func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
+// FindCustomer implements Cluster.
+func (a nodeCluster) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
 	n, err := a.get()
 	if err != nil {
 		return status.Lookup{}, err
@@ -58,8 +57,8 @@ func (a cluster) FindCustomer(ctx context.Context, subject status.Subject, req l
 	return found, err
 }
 
-// ResetCustomer implements adminfront.Cluster.
-func (a cluster) ResetCustomer(ctx context.Context, by adminfront.Author, req status.ResetRequest) (status.ResetReport, error) {
+// ResetCustomer implements Cluster.
+func (a nodeCluster) ResetCustomer(ctx context.Context, by Author, req status.ResetRequest) (status.ResetReport, error) {
 	n, err := a.get()
 	if err != nil {
 		return status.ResetReport{}, err
@@ -103,12 +102,12 @@ func checkKey(ctx context.Context, n *node.Node, req limit.Request) error {
 	return err
 }
 
-func (a cluster) nameReader(n *node.Node) clientname.Reader {
+func (a nodeCluster) nameReader(n *node.Node) clientname.Reader {
 	return clientname.Reader{IPv6Prefix: (*gate.Identity)(a.identity).IPv6Prefix(), Hashing: n.Rules().Names() != rules.PlainNames}
 }
 
 // setIP cuts the request's address to its network, as the HTTP server does. The default is the address in the key.
-func (a cluster) setIP(req *limit.Request, reader clientname.Reader) {
+func (a nodeCluster) setIP(req *limit.Request, reader clientname.Reader) {
 	requests.MaskIP(req, a.identity.Network(req.IP))
 	reader.DefaultIP(req)
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -13,17 +12,17 @@ import (
 )
 
 // outcomeOf describes a change that has been made or tried. earlier has the rules before it. findUsed is for a raise.
-func outcomeOf(n *node.Node, earlier *rules.Set, c adminfront.Change, written rulebook.Written, findUsed func() consequence.UsedLimits) adminfront.Outcome {
+func outcomeOf(n *node.Node, earlier *rules.Set, c Change, written rulebook.Written, findUsed func() consequence.UsedLimits) Outcome {
 	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
-	o := adminfront.Outcome{
+	o := Outcome{
 		DryRun:       c.DryRun,
 		Entity:       name.String(),
 		Created:      written.Was == nil && written.Is != nil,
 		Body:         written.Is,
-		Confirmation: adminfront.Confirmation(written.Confirmation),
+		Confirmation: Confirmation(written.Confirmation),
 	}
 	if c.DryRun {
-		o.Confirmation = adminfront.Confirmation{}
+		o.Confirmation = Confirmation{}
 	} else {
 		o.ETag = written.ETag
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -28,13 +27,13 @@ const maxPatchAttempts = 16
 // have stored the write, so every competing write has either been seen or will fail its own condition.
 type patching struct {
 	node   *node.Node
-	change adminfront.Change
+	change Change
 	patch  entrypatch.Patch
 	now    time.Time
 }
 
 // patch applies a PATCH, and returns the last write. It passes each write to record.
-func patch(n *node.Node, c adminfront.Change, record func(rulebook.Written)) (rulebook.Written, error) {
+func patch(n *node.Node, c Change, record func(rulebook.Written)) (rulebook.Written, error) {
 	parsed, err := entrypatch.Parse(c.Body)
 	if err != nil {
 		return rulebook.Written{}, err
@@ -91,7 +90,7 @@ func (p *patching) attempt() (rulebook.Written, error) {
 }
 
 // replace stores body, or deletes the entry if body is nil, provided that the cluster still has the current entry.
-func (p *patching) replace(entity adminfront.Entity, current adminfront.Document, body []byte) (rulebook.Written, error) {
+func (p *patching) replace(entity Entity, current Document, body []byte) (rulebook.Written, error) {
 	condition := live.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author.String()}
 	if current.Body == nil {
 		condition.IfMatch, condition.IfNoneMatch = "", "*"
@@ -107,12 +106,12 @@ func (p *patching) replace(entity adminfront.Entity, current adminfront.Document
 	return put(p.node, entity, body, condition)
 }
 
-func isSameEntry(entity adminfront.Entity, canonical, body []byte) bool {
+func isSameEntry(entity Entity, canonical, body []byte) bool {
 	if canonical == nil || body == nil {
 		return canonical == nil && body == nil
 	}
 	parse := rules.ParseClientBody
-	if entity.Kind == adminfront.Account {
+	if entity.Kind == Account {
 		parse = rules.ParseAccountBody
 	}
 	parsed, _ := parse(entity.Name, body) // the write will report an error
@@ -121,7 +120,7 @@ func isSameEntry(entity adminfront.Entity, canonical, body []byte) bool {
 
 // check returns ErrPrecondition unless a condition holds for the cluster's entry. It asks by a dry run, because that
 // first fetches the members' rules. The body of the dry run does not matter, and neither does its refusal.
-func (p *patching) check(entity adminfront.Entity, condition live.Precondition) (rulebook.Written, error) {
+func (p *patching) check(entity Entity, condition live.Precondition) (rulebook.Written, error) {
 	condition.DryRun = true
 	tried, err := put(p.node, entity, []byte(`{"billing_day":1}`), condition)
 	if _, refused := errors.AsType[*rules.Error](err); refused || errors.Is(err, live.ErrFull) {
@@ -131,9 +130,9 @@ func (p *patching) check(entity adminfront.Entity, condition live.Precondition) 
 }
 
 // target returns the entry to patch. A new entry must not hide another one, because the client would lose its tier.
-func (p *patching) target() (adminfront.Entity, error) {
+func (p *patching) target() (Entity, error) {
 	entity := p.change.Entity
-	if _, exists := document(p.node, entity); exists || entity.Kind != adminfront.Client {
+	if _, exists := document(p.node, entity); exists || entity.Kind != Client {
 		return entity, nil
 	}
 	hidden, same := rules.HiddenEntry(p.node.Rules(), entity.Name)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
@@ -20,7 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// ListRaises implements adminfront.Rules.
+// ListRaises implements Rules.
 func (e *Editor) ListRaises() ([]status.Raise, error) {
 	n, err := e.get()
 	if err != nil {
@@ -29,19 +28,19 @@ func (e *Editor) ListRaises() ([]status.Raise, error) {
 	return n.Raises(), nil
 }
 
-func raiseDocument(n *node.Node, name string) (adminfront.Document, bool) {
+func raiseDocument(n *node.Node, name string) (Document, bool) {
 	r, exists := n.Raise(name)
 	stored := rules.Raise{
 		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
 		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
 	}
 	_, body := stored.Entity()
-	return adminfront.Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
+	return Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
 }
 
 // checkRaise refuses the PUT of a raise that cannot take effect. It leaves an invalid request to the write.
-func checkRaise(n *node.Node, c adminfront.Change, findUsed func() consequence.UsedLimits) error {
-	if c.Entity.Kind != adminfront.Raise || c.Method != http.MethodPut {
+func checkRaise(n *node.Node, c Change, findUsed func() consequence.UsedLimits) error {
+	if c.Entity.Kind != Raise || c.Method != http.MethodPut {
 		return nil
 	}
 	raise, invalid := n.Rules().PlaceRaise(c.Entity.Name, c.Body)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 )
@@ -27,7 +26,7 @@ func newRegistry() *prometheus.Registry {
 }
 
 func (s *Server) adminHandler() http.Handler {
-	cfg := adminfront.Config{
+	cfg := admin.Config{
 		Metrics:        promhttp.HandlerFor(prometheus.Gatherers{s.registry, s.metrics}, promhttp.HandlerOpts{Registry: s.registry}),
 		Names:          s.settings.AdminNames,
 		Private:        s.settings.AdminRequireToken || !address.Loopback(s.settings.Admin),

@@ -13,8 +13,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -28,7 +28,7 @@ var errSilent = fmt.Errorf("it sent nothing for %v", streamSilence)
 
 // AllUsage calls visit with each line of counters, totals or progress. It returns an error unless the node has
 // confirmed that the listing is complete. At the end of a partial listing, the error is a *[status.IncompleteError].
-func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(*adminfront.UsageLine) error) error {
+func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visit func(*admin.UsageLine) error) error {
 	defer c.http.CloseIdleConnections()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -43,7 +43,7 @@ func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 	lines := bufio.NewScanner(&watchedReader{resp.Body, silence})
 	lines.Buffer(make([]byte, maxLineBytes), maxLineBytes)
 	for lines.Scan() {
-		var line adminfront.UsageLine
+		var line admin.UsageLine
 		if err := json.Unmarshal(lines.Bytes(), &line); err != nil {
 			return c.incomplete(cmp.Or(context.Cause(ctx), lines.Err(), err))
 		}
@@ -68,10 +68,10 @@ func (c *Client) incomplete(cause error) error {
 }
 
 func usageRequest(filter status.CounterFilter) Request {
-	asked := Request{Method: http.MethodGet, Path: adminfront.AllUsagePath + "?" + filterQuery(filter).Encode()}
+	asked := Request{Method: http.MethodGet, Path: admin.AllUsagePath + "?" + filterQuery(filter).Encode()}
 	if filter.Key != "" || filter.Account != "" {
 		asked.Method = http.MethodPost
-		asked.Body, _ = json.Marshal(adminfront.OfCustomer{Key: filter.Key, Account: filter.Account}) // the command has checked the text
+		asked.Body, _ = json.Marshal(admin.OfCustomer{Key: filter.Key, Account: filter.Account}) // the command has checked the text
 	}
 	return asked
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -23,7 +23,7 @@ func TestAllUsageFailsUnlessTheListIsComplete(t *testing.T) {
 		"":                                               "broke off",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }))
-		err := New(server.URL, nil).AllUsage(t.Context(), status.CounterFilter{}, func(*adminfront.UsageLine) error { return nil })
+		err := New(server.URL, nil).AllUsage(t.Context(), status.CounterFilter{}, func(*admin.UsageLine) error { return nil })
 		server.Close()
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: the error is %v, want %q", body, err, want)

@@ -20,7 +20,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -42,7 +41,7 @@ type Client struct {
 	ignorePathCase bool // the node ignores the letter case of paths
 	ipv6Prefix     int  // the node's IPv6 prefix length; 0: unknown
 
-	confirmation adminfront.Confirmation
+	confirmation admin.Confirmation
 }
 
 // New returns a client for a base URL, such as http://127.0.0.1:7704. cfg may be nil.
@@ -84,7 +83,7 @@ type Request struct {
 	Body         []byte // JSON, or nil
 	IfMatch      string // the header If-Match; optional
 	IfAbsent     bool   // send If-None-Match: *
-	DryRun       bool   // only try the change of an entity; the response is an [adminfront.Outcome]
+	DryRun       bool   // only try the change of an entity; the response is an [admin.Outcome]
 }
 
 // Response is a successful response.
@@ -94,10 +93,10 @@ type Response struct {
 	ETag     string // without quotes; may be empty
 	Location string // the path of the result, if it differs from the requested path
 
-	RuleFileUntil  string   // see adminfront.RuleFileUntilHeader
-	PublishedLists []string // see adminfront.PublishedListsHeader
+	RuleFileUntil  string   // see admin.RuleFileUntilHeader
+	PublishedLists []string // see admin.PublishedListsHeader
 
-	Warnings []string // about a PUT or DELETE; see adminfront.WarningHeader
+	Warnings []string // about a PUT or DELETE; see admin.WarningHeader
 }
 
 // Send sends a request. If the node refuses it with an explanation, the error is an [*Error].
@@ -109,7 +108,7 @@ func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 // exchange is like Send, but leaves the connection open for the next request.
 func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	if ask.DryRun {
-		ask.Path = adminfront.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
+		ask.Path = admin.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
 	req, err := c.newRequest(ctx, ask)
 	if err != nil {
@@ -126,9 +125,9 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 		return Response{}, fmt.Errorf("cannot connect to %s: %w", c.Base, connectionError(err))
 	}
 	defer resp.Body.Close()
-	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
-	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(adminfront.IgnorePathCaseHeader) != ""
-	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(adminfront.IPv6PrefixHeader))
+	c.noteConfirmation(admin.ConfirmationIn(resp.Header))
+	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(admin.IgnorePathCaseHeader) != ""
+	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(admin.IPv6PrefixHeader))
 	body, err := textfile.ReadAll(resp.Body, c.Base+ask.Path, maxResponseBytes)
 	switch {
 	case err != nil:
@@ -136,26 +135,26 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	case !isResult(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
-	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // a GET has only ETag
+	tag := cmp.Or(resp.Header.Get(admin.WrittenETag), resp.Header.Get("ETag")) // a GET has only ETag
 	return Response{
 		Status:         resp.StatusCode,
 		Body:           body,
 		ETag:           strings.Trim(tag, `"`),
 		Location:       resp.Header.Get("Content-Location"),
-		RuleFileUntil:  resp.Header.Get(adminfront.RuleFileUntilHeader),
+		RuleFileUntil:  resp.Header.Get(admin.RuleFileUntilHeader),
 		PublishedLists: publishedListsIn(resp.Header),
-		Warnings:       adminfront.WarningsIn(resp.Header),
+		Warnings:       admin.WarningsIn(resp.Header),
 	}, nil
 }
 
 // Confirmation sums up the responses to all changes that the client has made.
-func (c *Client) Confirmation() adminfront.Confirmation { return c.confirmation }
+func (c *Client) Confirmation() admin.Confirmation { return c.confirmation }
 
 // Confirm asks the node to wait until the members have stored its rules, and adds the answer to [Client.Confirmation].
 // It is for commands that find nothing to change, because they may be repeating an unconfirmed change. A refusal is
 // not an error, because such a command needs no permission to write.
 func (c *Client) Confirm(ctx context.Context) error {
-	_, err := c.Post(ctx, adminfront.ConfirmPath, struct{}{})
+	_, err := c.Post(ctx, admin.ConfirmPath, struct{}{})
 	if _, refused := errors.AsType[*Error](err); refused || errors.Is(err, errNeedsToken) {
 		return nil
 	}
@@ -164,7 +163,7 @@ func (c *Client) Confirm(ctx context.Context) error {
 
 var errNeedsToken = errors.New("needs a valid token")
 
-func (c *Client) noteConfirmation(next adminfront.Confirmation) {
+func (c *Client) noteConfirmation(next admin.Confirmation) {
 	all := &c.confirmation
 	all.Unconfirmed = all.Unconfirmed || next.Unconfirmed
 	for _, name := range next.UnreachedNodes {
@@ -180,7 +179,7 @@ func isResult(ask Request, resp *http.Response) bool {
 	case http.StatusOK, http.StatusCreated:
 		return true
 	case http.StatusNoContent:
-		return ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
+		return ask.Method == http.MethodDelete || ask.Path == admin.ConfirmPath
 	case http.StatusServiceUnavailable:
 		return ask.Path == readyPath && resp.Header.Get("Content-Type") == "application/json"
 	}

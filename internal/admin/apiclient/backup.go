@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 )
 
 // backupTimeout limits a whole backup or restore, in case the node stops answering.
@@ -16,18 +16,18 @@ const backupTimeout = time.Hour
 
 // DownloadBackup returns a backup as the node sends it. The caller must check and close it.
 func (c *Client) DownloadBackup(ctx context.Context, partial bool) (io.ReadCloser, error) {
-	path := adminfront.BackupPath
+	path := admin.BackupPath
 	if partial {
 		path += "?partial=true"
 	}
 	return c.transferBackup(ctx, http.MethodGet, path, nil)
 }
 
-// UploadBackup restores a backup, and returns the node's response, which is an [adminfront.RestoreReport].
-func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adminfront.RestoreOptions) ([]byte, error) {
-	path := adminfront.RestorePath
+// UploadBackup restores a backup, and returns the node's response, which is an [admin.RestoreReport].
+func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options admin.RestoreOptions) ([]byte, error) {
+	path := admin.RestorePath
 	if options.DryRun {
-		path = adminfront.DryRunRestorePath
+		path = admin.DryRunRestorePath
 	}
 	if options.Rules != "" {
 		path += "?rules=" + options.Rules
@@ -51,7 +51,7 @@ func (c *Client) transferBackup(ctx context.Context, method, path string, backup
 		req.Header.Set("Authorization", "Bearer "+c.Token)
 	}
 	if backup != nil {
-		req.Header.Set("Content-Type", adminfront.BackupType)
+		req.Header.Set("Content-Type", admin.BackupType)
 		req.Header.Set("Expect", "100-continue") // so that a refusal is not lost in a broken connection
 	}
 	patient := *c.http

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -31,18 +30,18 @@ func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (ch
 }
 
 // BansAround returns the active bans of an entry of blocked, and those of the wider entries that cover it.
-func (c *Client) BansAround(ctx context.Context, entry rules.ListEntry) ([]adminfront.Ban, error) {
-	body, err := c.Post(ctx, adminfront.BanPreviewPath, adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()})
+func (c *Client) BansAround(ctx context.Context, entry rules.ListEntry) ([]admin.Ban, error) {
+	body, err := c.Post(ctx, admin.BanPreviewPath, admin.BanRequest{Action: admin.UnblockAction, Entry: entry.Name()})
 	if err != nil {
 		return nil, err
 	}
-	var preview adminfront.BanPreview
+	var preview admin.BanPreview
 	err = c.Decode(body, &preview)
 	return preview.Bans, err
 }
 
 // OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
-func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []adminfront.Ban {
+func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []admin.Ban {
 	bans, _ := c.BansAround(ctx, entry)
-	return slices.DeleteFunc(bans, func(ban adminfront.Ban) bool { return ban.Entry != entry.Name() })
+	return slices.DeleteFunc(bans, func(ban admin.Ban) bool { return ban.Entry != entry.Name() })
 }

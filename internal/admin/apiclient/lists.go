@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 	"github.com/ringlimit/ringlimit/limit"
@@ -44,9 +44,9 @@ func (c *Client) list(ctx context.Context, kind rules.EntityKind, query string) 
 	return lists[kind], err
 }
 
-// publishedListsIn returns the names in [adminfront.PublishedListsHeader].
+// publishedListsIn returns the names in [admin.PublishedListsHeader].
 func publishedListsIn(h http.Header) (names []string) {
-	for encoded := range strings.SplitSeq(h.Get(adminfront.PublishedListsHeader), ",") {
+	for encoded := range strings.SplitSeq(h.Get(admin.PublishedListsHeader), ",") {
 		name, _ := url.PathUnescape(encoded)
 		if name != "" {
 			names = append(names, name)
@@ -78,8 +78,8 @@ func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) 
 		return Response{}, err
 	}
 	bans := c.OwnBans(ctx, e)
-	inFile := slices.ContainsFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.RuleFileBan })
-	list := slices.IndexFunc(bans, func(ban adminfront.Ban) bool { return ban.Source == adminfront.ListBan })
+	inFile := slices.ContainsFunc(bans, func(ban admin.Ban) bool { return ban.Source == admin.RuleFileBan })
+	list := slices.IndexFunc(bans, func(ban admin.Ban) bool { return ban.Source == admin.ListBan })
 	if list >= 0 && (!liftFile || !inFile) {
 		return Response{}, &InListError{bans[list].Reason}
 	}

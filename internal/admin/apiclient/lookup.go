@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -26,7 +26,7 @@ type lookupRequest struct {
 
 func (c *Client) lookUp(ctx context.Context, asked lookupRequest) (found status.Lookup, err error) {
 	body, _ := json.Marshal(asked) // strings only
-	response, err := c.Send(ctx, Request{Method: http.MethodPost, Path: adminfront.LookupPath, Body: body})
+	response, err := c.Send(ctx, Request{Method: http.MethodPost, Path: admin.LookupPath, Body: body})
 	if err != nil {
 		return found, err
 	}
@@ -49,7 +49,7 @@ const fewBans = 1_000
 
 func (c *Client) hasFewBans(ctx context.Context) bool {
 	body, err := c.Get(ctx, "/v1/bans?max=1")
-	var list adminfront.BanList
+	var list admin.BanList
 	return err == nil && c.Decode(body, &list) == nil && list.Total+list.Published <= fewBans
 }
 

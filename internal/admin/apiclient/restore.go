@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 )
@@ -28,7 +28,7 @@ type Restored struct {
 	Effects  []string `json:"effects,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 
-	adminfront.Confirmation
+	admin.Confirmation
 }
 
 // Restore writes every entity of a rule file that differs from the active rules. It deletes nothing. Each entity is

@@ -76,7 +76,7 @@ var dependencies = map[string]dependency{
 		"it is large: programs that embed a node do without"},
 	"github.com/prometheus/statsd_exporter": {[]string{"internal/front/envoyfront/stats"},
 		"reads the mappings that users of Envoy's service have"},
-	"github.com/go-json-experiment/json": {[]string{"internal/rules/entrypatch", "internal/front/limitjson", "internal/rules/document", "front/...", "internal/front/envoyfront", "internal/front/adminfront", "internal/admin/apiclient", "cmd/ringlimit", "internal/front/fronttest", "internal/front/httpapi", "internal/front/respond"},
+	"github.com/go-json-experiment/json": {[]string{"internal/rules/entrypatch", "internal/front/limitjson", "internal/rules/document", "front/...", "internal/front/envoyfront", "internal/admin", "internal/admin/apiclient", "cmd/ringlimit", "internal/front/fronttest", "internal/front/httpapi", "internal/front/respond"},
 		"strict JSON bodies, and fast streams of them"},
 	"github.com/prometheus/client_golang": {[]string{"promlimit", "chaos/service", "internal/front/envoyfront/stats", "internal/server", "internal/server/envoy"},
 		"it imports expvar, which shows the command line on the default mux: programs that embed a node do without"},

@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/front/limitjson"
+	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/limit"
+)
+
+// key responds with {"key","partition","owner","tier","exempt","holders"} and the members of the verdict that a
+// check of cost 1 would get now. It counts nothing. If the key is an address, the response may
+// have the key that the servers make of it.
+func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
+	req, err := locateRequest(key, r.URL)
+	var at Location
+	if err == nil {
+		at, err = s.Cluster.Locate(r.Context(), req)
+	}
+	if err != nil {
+		respond.ProblemOf(err).Write(w)
+		return
+	}
+	writeJSON(w, locationJSON(&at, time.Now()))
+}
+
+// locateRequest reads the query. It refuses unknown parameters, because a misspelled one would
+// lead to another counter.
+func locateRequest(key string, u *url.URL) (limit.Request, error) {
+	req := limit.Request{Key: keytext.Fit(key), Peek: true}
+	query, err := url.ParseQuery(u.RawQuery)
+	if err != nil {
+		return req, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?route=GET+/v1/users&tier=free"}
+	}
+	for name, values := range query {
+		switch value := values[0]; {
+		case name == "attribute":
+			if req.Attributes, err = parseAttributes(values); err != nil {
+				return req, err
+			}
+		case len(values) > 1:
+			return req, &limit.InputError{Field: name, Problem: "is given more than once"}
+		case name == "route":
+			req.Route = value
+		case name == "tier":
+			req.Tier = value
+		case name == "literal":
+			if req.Literal, err = strconv.ParseBool(value); err != nil {
+				return req, &limit.InputError{Field: name, Problem: "must be true or false"}
+			}
+		case name == "limit":
+			if req.Limit, err = limitjson.Parse(value); err != nil {
+				return req, err
+			}
+		case name == "ip":
+			if req.IP, err = respond.ParseIP("ip", value); err != nil {
+				return req, err
+			}
+		default:
+			return req, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: route, tier, ip, attribute, limit, literal"}
+		}
+	}
+	return req, nil
+}
+
+// parseAttributes reads the values of the parameter attribute, such as org=acme.
+func parseAttributes(pairs []string) (map[string]string, error) {
+	attributes := make(map[string]string, len(pairs))
+	for _, pair := range pairs {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok || name == "" {
+			return nil, &limit.InputError{Field: "attribute", Problem: fmt.Sprintf("%.60q is not a pair; write it like attribute=org=acme", pair)}
+		}
+		if _, twice := attributes[name]; twice {
+			return nil, &limit.InputError{Field: "attribute", Problem: fmt.Sprintf("%.60q is given more than once", name)}
+		}
+		attributes[name] = value
+	}
+	return attributes, nil
+}
+
+// locationResponse has the fields that come before the verdict.
+type locationResponse struct {
+	Key       string           `json:"key"`
+	Partition *int             `json:"partition,omitzero"`
+	Owner     *string          `json:"owner,omitzero"`
+	Tier      string           `json:"tier,omitzero"` // empty if the rule is the client's own
+	Exempt    bool             `json:"exempt,omitzero"`
+	Holders   []holderResponse `json:"holders,omitzero"`
+}
+
+type holderResponse struct {
+	Node     string `json:"node"`
+	Holds    int64  `json:"holds"`
+	Units    int64  `json:"units"`
+	OldestMS int64  `json:"oldest_ms"`
+}
+
+func locationJSON(at *Location, now time.Time) []byte {
+	response := locationResponse{Key: at.Key, Exempt: at.Exempt}
+	switch rule := at.Verdict.Rule; {
+	case rule == nil:
+	case rule.Tier == limit.CallerTier && at.Owner == "": // a lookup has found it
+		response.Tier = rule.Tier
+	case at.Owner != "" || at.Verdict.Reason != limit.Blocked: // the list blocked has no counters
+		response.Partition = &at.Partition
+		response.Owner = &at.Owner
+		response.Tier = rule.Tier
+	}
+	if at.Holding != nil {
+		for _, h := range at.Holding.Holders {
+			response.Holders = append(response.Holders, holderResponse{h.Node, h.Holds, h.Units, h.Oldest.Milliseconds()})
+		}
+	}
+	b, _ := json.Marshal(response, jsontext.AllowInvalidUTF8(true))
+	last := len(b) - 1
+	b = respond.AppendVerdict(b[:last], &at.Verdict, now)
+	b[last] = ',' // continue our object with the verdict's members
+	return b
+}

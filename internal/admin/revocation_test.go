@@ -1,0 +1,93 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+)
+
+// slowCluster takes a minute for a listing, a backup or a restore, and ignores its context.
+type slowCluster struct{ cluster }
+
+func eachSecond(step func() error) error {
+	for range 60 {
+		time.Sleep(time.Second)
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (*slowCluster) AllUsage(_ context.Context, _ status.CounterFilter, visit func([]status.Counter, float64) error) error {
+	return eachSecond(func() error { return visit(nil, 0) })
+}
+
+func (*slowCluster) Backup(_ context.Context, _ Author, to io.Writer) error {
+	return eachSecond(func() error {
+		_, err := to.Write([]byte("x"))
+		return err
+	})
+}
+
+func (*slowCluster) Restore(_ context.Context, _ Author, from io.Reader, _ RestoreOptions) (RestoreReport, error) {
+	return RestoreReport{}, eachSecond(func() error {
+		_, err := from.Read(make([]byte, 1))
+		return err
+	})
+}
+
+func TestALongRequestEndsWithItsToken(t *testing.T) {
+	const revokeAfter = 5500 * time.Millisecond
+	for _, test := range []struct {
+		method, path string
+		role         access.Role // after the change; empty if the token is removed
+		ends         bool
+	}{
+		{http.MethodGet, AllUsagePath, "", true},
+		{http.MethodGet, AllUsagePath, access.RoleRead, false},
+		{http.MethodGet, BackupPath, "", true},
+		{http.MethodGet, BackupPath, access.RoleSupport, true},
+		{http.MethodGet, BackupPath, access.RoleFull, false},
+		{http.MethodPost, RestorePath, "", true},
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			var tokens atomic.Value
+			tokens.Store([]access.AdminToken{{Secret: []byte(fullToken), Role: access.RoleFull}})
+			h := New(Config{Cluster: new(slowCluster), Rules: &store{}, Metrics: metrics, NamedTokens: func() []access.AdminToken { return tokens.Load().([]access.AdminToken) }})
+			time.AfterFunc(revokeAfter, func() {
+				if test.role == "" {
+					tokens.Store([]access.AdminToken(nil))
+					return
+				}
+				tokens.Store([]access.AdminToken{{Secret: []byte(fullToken), Role: test.role}})
+			})
+			r := httptest.NewRequestWithContext(t.Context(), test.method, "http://localhost"+test.path, bytes.NewReader(make([]byte, 100)))
+			r.Header.Set("Authorization", "Bearer "+fullToken)
+			began := time.Now()
+			serveUntilAborted(h, r)
+			took := time.Since(began)
+			if took < revokeAfter || test.ends != (took < revokeAfter+2*time.Second) {
+				t.Errorf("%+v: the request took %v", test, took)
+			}
+		})
+	}
+}
+
+func serveUntilAborted(h http.Handler, r *http.Request) {
+	defer func() {
+		if reason := recover(); reason != nil && reason != http.ErrAbortHandler {
+			panic(reason)
+		}
+	}()
+	h.ServeHTTP(httptest.NewRecorder(), r)
+}
