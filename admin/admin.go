@@ -68,8 +68,8 @@ func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 		cfg.Identity, _ = httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
 	}
 	cfg.Logger = logqueue.WrapUnflushed(cfg.Logger)
-	api := admin.Config{Metrics: metrics, IgnorePathCase: cfg.IgnorePathCase}
 	editor := admin.NewEditor(func() (*node.Node, error) { return running, nil }, cfg.Logger, cfg.Logger)
+	api := admin.Config{Editor: editor, Identity: cfg.Identity, Checker: running, Metrics: metrics, IgnorePathCase: cfg.IgnorePathCase}
 	if len(cfg.Token) > 0 {
 		api.Token = cfg.Token
 	}
@@ -80,5 +80,5 @@ func Handler(n *ringlimit.Node, cfg Config) http.Handler {
 		}
 		api.NamedTokens = func() []access.AdminToken { return tokens }
 	}
-	return admin.Embedded(api, editor, cfg.Identity, running)
+	return admin.Embedded(api)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit"
 	"github.com/ringlimit/ringlimit/admin"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -49,7 +50,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 	send("sam", "PATCH", "/v1/clients/ann", `{"overrides":{"all":{"temporary":{"limit":9,"until":"2099-01-01T00:00:00Z"}}}}`)
 	send("sam", "PUT", "/v1/blocked/ip=192.0.2.1", `{}`)
 	send("fay", "PATCH", "/v1/blocked", `{"add":["198.51.100.0/24"]}`)
-	if _, err := node.PutLimits("default", []byte(oneRule), live.Precondition{}); err != nil {
+	if _, err := node.PutEntity(schema.EntityName{Kind: schema.TierEntity, Name: "default"}, []byte(oneRule), live.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	send("ops", "POST", "/v1/restore", backup)

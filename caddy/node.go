@@ -16,8 +16,6 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
-	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -148,15 +146,14 @@ func (n *pooledNode) useCredentials(in *nodeconfig.Inputs) {
 }
 
 func (n *pooledNode) setAdminAPI(in *nodeconfig.Inputs) {
-	cfg := admin.Config{Metrics: meter.Handler(n.metrics), IgnorePathCase: in.Settings.IgnorePathCase}
+	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
+	editor := admin.NewEditor(func() (*node.Node, error) { return n.running, nil }, in.Log, in.Log)
+	cfg := admin.Config{Editor: editor, Identity: identity, Checker: n.running, Metrics: meter.Handler(n.metrics), IgnorePathCase: in.Settings.IgnorePathCase}
 	if in.Settings.AdminTokenFile != "" { // without tokens, validation allows only a loopback address
 		cfg.NamedTokens = in.Credentials.AdminTokens
 		cfg.Private = true
 	}
-	identity, _ := httpfront.NewIdentity(httpfront.IdentityConfig{}) // the default is valid
-	editor := admin.NewEditor(func() (*node.Node, error) { return n.running, nil }, in.Log, in.Log)
-	admin.ServeChecks(&cfg, n.running, httpapi.Config{Identity: (*gate.Identity)(identity), Logger: in.Log})
-	api := admin.Handler(cfg, editor, identity)
+	api := admin.Handler(cfg)
 	n.adminAPI.Store(&api)
 }
 

@@ -36,11 +36,17 @@ func (l *Limiter) Admin(own ...ringlimit.Gatherer) http.Handler {
 		})
 	}
 	s := e.inputs.Settings
-	cfg := admin.Config{Metrics: l.metricsHandler(own), IgnorePathCase: s.IgnorePathCase}
+	cfg := admin.Config{
+		Editor:         e.editor,
+		Identity:       e.identity,
+		Checker:        commands{e.node, &l.declared},
+		Metrics:        l.metricsHandler(own),
+		IgnorePathCase: s.IgnorePathCase,
+	}
 	if s.AdminTokenFile != "" {
 		cfg.NamedTokens = e.inputs.Credentials.AdminTokens
 	}
-	return admin.Embedded(cfg, e.editor, e.identity, commands{e.node, &l.declared})
+	return admin.Embedded(cfg)
 }
 
 // commands makes a node's resets and usage reports search the counters, so that they cover the program's own limits.

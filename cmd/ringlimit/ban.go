@@ -122,7 +122,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false
 		body = append([]byte(`{"secret":false,`), body[1:]...)
 	}
-	a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodPut, Path: apiclient.EntityPath(blockName(entry)), Body: body})
+	a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodPut, Path: adminapi.EntityPath(blockName(entry)), Body: body})
 	if err != nil {
 		return err
 	}

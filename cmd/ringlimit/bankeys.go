@@ -93,7 +93,7 @@ func hasReason(ban adminapi.Ban, reason string) bool {
 
 // manualBan returns the active ban that a PUT of the entry would replace.
 func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminapi.Ban, exists bool, err error) {
-	body, err := node.Get(ctx, apiclient.EntityPath(blockName(entry)))
+	body, err := node.Get(ctx, adminapi.EntityPath(blockName(entry)))
 	if apiclient.IsNotFound(err) {
 		return ban, false, nil
 	}
@@ -143,7 +143,7 @@ func (c *command) banEach(ctx context.Context, node *apiclient.Client, entries [
 			continue
 		}
 		_, body := entry.Entity(rules.BlockedEntity)
-		answer, err := node.Send(ctx, apiclient.Request{Method: http.MethodPut, Path: apiclient.EntityPath(blockName(entry)), Body: body})
+		answer, err := node.Send(ctx, apiclient.Request{Method: http.MethodPut, Path: adminapi.EntityPath(blockName(entry)), Body: body})
 		if err != nil {
 			return stoppedAt(i, entries, err)
 		}

@@ -120,7 +120,7 @@ func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise
 	}
 	name := rules.EntityName{Kind: rules.RaiseEntity, Name: raise.Name()}
 	c.answerAsTyped(name)
-	ask := apiclient.Request{Method: http.MethodDelete, Path: apiclient.EntityPath(name), DryRun: f.dryRun}
+	ask := apiclient.Request{Method: http.MethodDelete, Path: adminapi.EntityPath(name), DryRun: f.dryRun}
 	if !f.end {
 		ask.Method = http.MethodPut
 		ask.Body = raiseBody(raise)

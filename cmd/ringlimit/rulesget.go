@@ -117,9 +117,9 @@ Envoy domain, the output is valid input for "ringlimit rules put". The version o
 			}
 			n := of.name()
 			if n.Kind.IsList() || n.Kind == rules.AccountEntity {
-				return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &oneLineEntry{})
+				return c.showRules(cmd, node, adminapi.EntityPath(n), n.String(), &oneLineEntry{})
 			}
-			return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &entry{})
+			return c.showRules(cmd, node, adminapi.EntityPath(n), n.String(), &entry{})
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)

@@ -28,7 +28,7 @@ func (f *changeFlags) request(cmd *cobra.Command, method string, of *target) (ap
 	if cmd.Flags().Changed("if-match") && strings.TrimSpace(f.ifMatch) == "" {
 		return apiclient.Request{}, errors.New("--if-match: is empty; give the ETag that rules get printed")
 	}
-	return apiclient.Request{Method: method, Path: apiclient.EntityPath(of.name()), IfMatch: tagOf(f.ifMatch), DryRun: f.dryRun}, nil
+	return apiclient.Request{Method: method, Path: adminapi.EntityPath(of.name()), IfMatch: tagOf(f.ifMatch), DryRun: f.dryRun}, nil
 }
 
 // tagOf adds the quotes of an entity tag, which are easily lost in a shell.

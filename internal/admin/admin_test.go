@@ -2,7 +2,6 @@ package admin
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -14,106 +13,41 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
+	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
-	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-type cluster struct {
-	members []Member
-	ring    Ring
-	at      Location
-	err     error
-	asked   limit.Request
-	begin   func(context.Context) error
-	begun   []Author // who has asked it to begin
-}
-
-func (c *cluster) Members() []Member { return c.members }
-
-func (c *cluster) Ring() (Ring, error) { return c.ring, c.err }
-
-func (c *cluster) Locate(_ context.Context, req limit.Request) (Location, error) {
-	c.asked = req
-	if err := requests.Validate(&req); err != nil {
-		return Location{}, err
-	}
-	at := c.at
-	at.Key = cmp.Or(at.Key, req.Key)
-	return at, c.err
-}
-
-func (c *cluster) Begin(ctx context.Context, by Author) (Begun, error) {
-	c.begun = append(c.begun, by)
-	return Begun{"n1", []string{"n1", "n2"}}, c.begin(ctx)
-}
-
-func (c *cluster) LocateDescriptor(context.Context, string, string) (Location, error) {
-	return c.at, c.err
-}
-
-func (c *cluster) Lookup(context.Context, limit.Request) (status.Lookup, error) {
-	return status.Lookup{}, c.err
-}
-
-func (c *cluster) FindCustomer(context.Context, status.Subject, limit.Request) (status.Lookup, error) {
-	return status.Lookup{}, c.err
-}
-
-func (c *cluster) ResetCustomer(context.Context, Author, status.ResetRequest) (status.ResetReport, error) {
-	return status.ResetReport{}, c.err
-}
-
-func (c *cluster) AllUsage(context.Context, status.CounterFilter, func([]status.Counter, float64) error) error {
-	return c.err
-}
-
-func (c *cluster) PreviousUsage(_ context.Context, filter status.CounterFilter, visit func([]status.Total, float64) error) error {
-	return errors.Join(visit([]status.Total{{Rule: filter.Rule, Client: filter.Key, Account: filter.Account}}, 1), c.err)
-}
-
-func (c *cluster) Backup(context.Context, Author, io.Writer) error        { return c.err }
-func (c *cluster) PartialBackup(context.Context, Author, io.Writer) error { return c.err }
-
-func (c *cluster) Restore(context.Context, Author, io.Reader, RestoreOptions) (RestoreReport, error) {
-	return RestoreReport{}, c.err
-}
-
-var metrics = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "metrics") })
-
-func newDoor(c *cluster) http.Handler {
-	return New(Config{Cluster: c, Begin: c.Begin, Metrics: metrics, Rules: &store{}})
-}
-
-func get200(t *testing.T, h http.Handler, target string) string {
-	t.Helper()
-	w := call(h, "GET", target, "")
-	if w.Code != 200 {
-		t.Errorf("%s: %d %s", target, w.Code, w.Body)
-	}
-	return w.Body.String()
-}
-
 func TestMembers(t *testing.T) {
-	c := &cluster{}
-	h := newDoor(c)
+	h := withoutNode(errJoining)
 	if got := get200(t, h, "/v1/members"); got != `{"members":[]}` {
 		t.Error(got)
 	}
-	c.members = []Member{{ID: "n1", State: "serving", Addr: "10.0.0.1:7700", Peer: "10.0.0.1:7702", Gossip: "10.0.0.1:7703", Owner: true, Boot: "18a", RulesVersion: 7, RulesDigest: "9f", Version: "v2.0.0", RulesFile: "4c", Secrets: SecretIDs{"9f3a1c20"}}, {ID: "n2"}}
+	members := []Member{{ID: "n1", State: "serving", Addr: "10.0.0.1:7700", Peer: "10.0.0.1:7702", Gossip: "10.0.0.1:7703", Owner: true, Boot: "18a", RulesVersion: 7, RulesDigest: "9f", Version: "v2.0.0", RulesFile: "4c", Secrets: SecretIDs{"9f3a1c20"}}, {ID: "n2"}}
 	const want = `{"members":[{"id":"n1","state":"serving","addr":"10.0.0.1:7700","peer":"10.0.0.1:7702","gossip":"10.0.0.1:7703","owner":true,"boot":"18a","rules_version":7,"rules_digest":"9f","version":"v2.0.0","rules_file":"4c","secrets":["9f3a1c20"]},` +
 		`{"id":"n2","state":"","addr":"","peer":"","gossip":"","owner":false,"boot":"","rules_version":0,"rules_digest":"","version":"","rules_file":"","secrets":[]}]}`
-	if got := get200(t, h, "/v1/members"); got != want {
+	if got := encoded(t, map[string][]Member{"members": members}); got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+	if got := get200(t, startNode(t).handler(Config{}), "/v1/members"); !strings.HasPrefix(got, `{"members":[{"id":"n1","state":`) {
+		t.Error(got)
 	}
 	if got := get200(t, h, "/metrics"); got != "metrics" {
 		t.Error(got)
 	}
+}
+
+// askedBy returns the request that a URL asks to locate.
+func askedBy(t *testing.T, target string) limit.Request {
+	t.Helper()
+	req, err := locateRequest(httptest.NewRequest("GET", target, nil).URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return req
 }
 
 func TestKey(t *testing.T) {
@@ -122,71 +56,74 @@ func TestKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	rule.Name, rule.Tier = "global", "default"
-	c := &cluster{at: Location{Partition: 7, Owner: "n2", Verdict: limit.Verdict{Allowed: true, Rule: rule.Public(), Limit: 5, Remaining: 3, Source: limit.SourceForwarded}}}
-	got := get200(t, newDoor(c), "/v1/keys/cust_42?route=GET+/x&tier=free&ip=::ffff:192.0.2.1")
+	at := &location{Location: node.Location{Name: "cust_42", Partition: 7, Owner: "n2", Verdict: limit.Verdict{Allowed: true, Rule: rule.Public(), Limit: 5, Remaining: 3, Source: limit.SourceForwarded}}}
+	shown := func() string { return string(locationJSON(at, time.Now())) }
+	got := shown()
 	const start = `{"key":"cust_42","partition":7,"owner":"n2","tier":"default","allowed":true,"limit":5,"remaining":3,"retry_after_ms":0,"reset_at":"`
 	if !strings.HasPrefix(got, start) || !strings.HasSuffix(got, `","rule":"global","source":"owner"}`) {
 		t.Error(got)
 	}
-	if a := c.asked; a.Route != "GET /x" || a.Tier != "free" || a.IP.String() != "192.0.2.1" || !a.Peek {
+	if a := askedBy(t, "/v1/keys/cust_42?route=GET+/x&tier=free&ip=::ffff:192.0.2.1"); a.Route != "GET /x" || a.Tier != "free" || a.IP.String() != "192.0.2.1" || !a.Peek {
 		t.Errorf("%+v", a)
 	}
 	rule.Tier = "" // like that of a client's own rule
-	if got := get200(t, newDoor(c), "/v1/keys/cust_42"); !strings.HasPrefix(got, `{"key":"cust_42","partition":7,"owner":"n2","allowed":true,`) {
+	if got := shown(); !strings.HasPrefix(got, `{"key":"cust_42","partition":7,"owner":"n2","allowed":true,`) {
 		t.Error(got)
 	}
-	c.at.Holding = &Holding{[]Holder{{"n1", 2, 30, time.Minute}, {"n3", 1, 5, 0}}}
+	at.Holding = &hold.Holding{Shares: []hold.Share{{Node: "n1", Holds: 2, Units: 30, Oldest: time.Minute}, {Node: "n3", Holds: 1, Units: 5}}}
 	const holders = `"owner":"n2","holders":[{"node":"n1","holds":2,"units":30,"oldest_ms":60000},{"node":"n3","holds":1,"units":5,"oldest_ms":0}],"allowed":true,`
-	if got := get200(t, newDoor(c), "/v1/keys/cust_42"); !strings.Contains(got, holders) {
+	if got := shown(); !strings.Contains(got, holders) {
 		t.Error(got)
 	}
-	c.at = Location{Verdict: limit.Verdict{Allowed: true}}
-	if got := get200(t, newDoor(c), "/v1/keys/a"); got != `{"key":"a","allowed":true}` {
+	at.Location = node.Location{Name: "a", Verdict: limit.Verdict{Allowed: true}}
+	if got := shown(); got != `{"key":"a","allowed":true}` {
 		t.Error(got)
 	}
-	c.at.Key = "ip:192.0.2.1" // the response has the key that is counted
-	if got := get200(t, newDoor(c), "/v1/keys/192.0.2.1"); got != `{"key":"ip:192.0.2.1","allowed":true}` {
+	at.Name = "ip:192.0.2.1" // the response has the key that is counted
+	if got := shown(); got != `{"key":"ip:192.0.2.1","allowed":true}` {
 		t.Error(got)
 	}
 }
 
 func TestKeyWithAttributes(t *testing.T) {
-	c := &cluster{}
-	get200(t, newDoor(c), "/v1/keys/bob?attribute=org=acme&attribute=team%3Da%3Db%2Cc")
-	if got := c.asked.Attributes; len(got) != 2 || got["org"] != "acme" || got["team"] != "a=b,c" {
+	asked := askedBy(t, "/v1/keys/bob?attribute=org=acme&attribute=team%3Da%3Db%2Cc")
+	if got := asked.Attributes; len(got) != 2 || got["org"] != "acme" || got["team"] != "a=b,c" {
 		t.Errorf("attributes are %q", got)
 	}
 }
 
 // Any key can be looked up, whatever characters it has.
 func TestKeysOfAllKinds(t *testing.T) {
-	c := &cluster{}
-	h := newDoor(c)
+	h := startNode(t).handler(Config{})
+	keyAt := func(target string) string {
+		var at struct {
+			Key string `json:"key"`
+		}
+		_ = json.Unmarshal([]byte(get200(t, h, target)), &at)
+		return at.Key
+	}
 	for _, key := range []string{"a/b", "a//b", "..", ".", "../members", "a/", "/", "a%2Fb", "a b?c#d&e=f;g", "ip:2001:db8::", "é\x00\r\n", "%"} {
-		get200(t, h, "/v1/keys/"+url.PathEscape(key))
-		if c.asked.Key != key {
-			t.Errorf("%q for %q", c.asked.Key, key)
+		if got := keyAt("/v1/keys/" + url.PathEscape(key)); got != key {
+			t.Errorf("%q for %q", got, key)
 		}
 	}
-	get200(t, h, "/v1/keys/a//b/../c")
-	if c.asked.Key != "a//b/../c" {
-		t.Errorf("%q", c.asked.Key)
+	if got := keyAt("/v1/keys/a//b/../c"); got != "a//b/../c" {
+		t.Errorf("%q", got)
 	}
 }
 
 // A key that is too long stands for its hash.
 func TestKeyTooLong(t *testing.T) {
-	c := &cluster{at: Location{Verdict: limit.Verdict{Allowed: true}}}
-	w := call(newDoor(c), "GET", "/v1/keys/"+strings.Repeat("k", 513), "")
+	h := startNode(t).handler(Config{})
+	w := call(h, "GET", "/v1/keys/"+strings.Repeat("k", 513), "")
 	if w.Code != 200 || !strings.Contains(w.Body.String(), `"key":"sha256:`) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	get200(t, newDoor(c), "/v1/keys/"+strings.Repeat("k", 512))
+	get200(t, h, "/v1/keys/"+strings.Repeat("k", 512))
 }
 
 func TestErrors(t *testing.T) {
-	c := &cluster{}
-	h := newDoor(c)
+	h := startNode(t).handler(Config{})
 	for _, test := range []struct {
 		method, target string
 		status         int
@@ -202,7 +139,7 @@ func TestErrors(t *testing.T) {
 		{"GET", "/v1/keys/a?tier=%zz", 400, `"field":"query"`},
 		{"DELETE", "/v1/keys/a", 405, `use GET, HEAD`},
 		{"POST", "/v1/members", 405, `use GET, HEAD`},
-		{"GET", "/", 404, `no such path`},
+		{"GET", "/none", 404, `no such path`},
 		{"POST", "/v1/ring", 405, `use GET, HEAD`},
 		{"GET", "/v1/ring/7", 404, `no such path`},
 		{"GET", "/v1/keys", 404, `no such path`},
@@ -216,7 +153,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%s %s: %d %s", test.method, test.target, w.Code, w.Body)
 		}
 	}
-	c.err = errors.New("secret")
+	h = withoutNode(errors.New("secret"))
 	for _, target := range []string{"/v1/keys/a", "/v1/ring"} {
 		w := call(h, "GET", target, "")
 		if w.Code != 500 || strings.Contains(w.Body.String(), "secret") {
@@ -226,7 +163,7 @@ func TestErrors(t *testing.T) {
 }
 
 func TestProfiles(t *testing.T) {
-	h := newDoor(&cluster{})
+	h := withoutNode(errJoining)
 	if got := get200(t, h, "/debug/pprof/"); !strings.Contains(got, "heap?debug=1") {
 		t.Error(got)
 	}

@@ -6,117 +6,102 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/node/backups"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Backup implements Cluster.
-func (a nodeCluster) Backup(ctx context.Context, by Author, to io.Writer) error {
-	n, err := a.get()
+// A GET of BackupPath returns a backup, whose media type is BackupType.
+const (
+	BackupPath = "/v1/backup"
+	BackupType = "application/octet-stream"
+)
+
+// admitBackup returns the author of a request that may take or restore a backup. A backup has secrets that nothing
+// else in this API reveals, so a node without a token refuses everybody.
+func (s *server) admitBackup(r *http.Request) (author string, err error) {
+	if s.guard.open {
+		return "", front.NewProblem(http.StatusForbidden, "", "backups need an admin token; start the node with --admin-token-file or RINGLIMIT_ADMIN_TOKEN_FILE")
+	}
+	return s.guard.authorOf(r)
+}
+
+func (s *server) backup(w http.ResponseWriter, r *http.Request) error {
+	author, err := s.admitBackup(r)
 	if err != nil {
 		return err
 	}
-	if err := n.Backups().Take(ctx, to); err != nil {
-		a.audit.Warn("a backup failed", "by", by.String(), "error", err)
+	partial, err := readPartial(r.URL)
+	if err != nil {
+		return err
+	}
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	return sendBackup(w, r, func(to io.Writer) error { return s.takeBackup(r.Context(), n, author, partial, to) })
+}
+
+// sendBackup responds with what take writes. If take fails after it has begun to write, the backup itself says so.
+func sendBackup(w http.ResponseWriter, r *http.Request, take func(io.Writer) error) error {
+	w.Header().Set("Content-Type", BackupType)
+	w.Header().Set("Cache-Control", "no-store")
+	body := &download{ctx: r.Context(), w: w}
+	if err := take(body); err != nil && !body.begun {
 		return backupProblem(err)
 	}
-	a.audit.Info("a backup was taken", "by", by.String())
 	return nil
 }
 
-// PartialBackup implements Cluster.
-func (a nodeCluster) PartialBackup(ctx context.Context, by Author, to io.Writer) error {
-	n, err := a.get()
-	if err != nil {
-		return err
+// takeBackup writes and logs a backup. If counters may be missing, a partial backup says so instead of failing.
+func (s *server) takeBackup(ctx context.Context, n *node.Node, by string, partial bool, to io.Writer) (err error) {
+	var whyPartial string
+	if partial {
+		whyPartial, err = n.Backups().TakePartial(ctx, to)
+	} else {
+		err = n.Backups().Take(ctx, to)
 	}
-	reason, err := n.Backups().TakePartial(ctx, to)
 	switch {
 	case err != nil:
-		a.audit.Warn("a backup failed", "by", by.String(), "error", err)
-		return backupProblem(err)
-	case reason != "":
-		a.audit.Warn("a partial backup was taken", "by", by.String(), "reason", reason)
+		s.audit.Warn("a backup failed", "by", by, "error", err)
+	case whyPartial != "":
+		s.audit.Warn("a partial backup was taken", "by", by, "reason", whyPartial)
 	default:
-		a.audit.Info("a backup was taken", "by", by.String())
+		s.audit.Info("a backup was taken", "by", by)
 	}
-	return nil
+	return err
 }
 
-// Restore implements Cluster.
-func (a nodeCluster) Restore(ctx context.Context, by Author, from io.Reader, options RestoreOptions) (RestoreReport, error) {
-	n, err := a.get()
+// readPartial reads the query of a backup.
+func readPartial(u *url.URL) (bool, error) {
+	query, err := readBackupQuery(u, "partial")
+	if err != nil || !query.Has("partial") {
+		return false, err
+	}
+	return parseBool("partial", query.Get("partial"))
+}
+
+// readBackupQuery refuses unknown parameters, because a misspelled rules=keep would replace the rules.
+func readBackupQuery(u *url.URL, known string) (url.Values, error) {
+	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
-		return RestoreReport{}, err
+		return nil, &limit.InputError{Field: "query", Problem: "cannot be parsed; write it like ?" + known + "=VALUE"}
 	}
-	r, err := n.Backups().Restore(ctx, from, backups.RestoreOptions{
-		Author:       by.String(),
-		DryRun:       options.DryRun,
-		ReplaceRules: options.Rules == ReplaceRules,
-		KeepRules:    options.Rules == KeepRules,
-	})
-	if !options.DryRun {
-		rules.LogChanges(a.audit, by.String(), n.Rules().ForLog(r.Changes))
-		a.logRestore(by, &r, err)
-		err = withReplaced(err, r.Replaced)
+	for name, values := range query {
+		if name != known {
+			problem := "unknown parameter; expected " + known
+			return nil, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: problem}
+		}
+		if len(values) > 1 {
+			return nil, &limit.InputError{Field: name, Problem: "is given more than once"}
+		}
 	}
-	if err != nil {
-		return RestoreReport{}, backupProblem(err)
-	}
-	var banned []string
-	for _, entry := range r.Banned[:min(len(r.Banned), maxNamed)] {
-		banned = append(banned, entry.Name)
-	}
-	return RestoreReport{
-		Restored: Restored{Created: r.Created, RuleChanges: len(r.Changes), Counters: r.Counters, Expired: r.Expired},
-		DryRun:   options.DryRun,
-		Partial:  r.Partial,
-		Repeated: r.Repeated,
-		Added:    len(r.Added),
-		Replaced: itemNames(r.Replaced),
-		Skipped:  itemNames(r.Skipped),
-		Effects:  r.Effects,
-		Warnings: r.Warnings,
-
-		Banned:     banned,
-		MoreBanned: len(r.Banned) - len(banned),
-	}, nil
-}
-
-func (a nodeCluster) logRestore(by Author, r *backups.Restored, err error) {
-	switch {
-	case err != nil:
-		a.audit.Warn("a restore failed", "by", by.String(), "error", err)
-	case r.Partial != "":
-		a.audit.Warn("a partial backup was restored", "by", by.String(), "created", r.Created, "counters", r.Counters, "reason", r.Partial)
-	default:
-		a.audit.Info("a backup was restored", "by", by.String(), "created", r.Created, "counters", r.Counters)
-	}
-}
-
-// withReplaced adds the replaced items to the error of a restore, because the next attempt will not find them different.
-func withReplaced(err error, replaced []rules.EntityName) error {
-	const mostNames = 20
-	if err == nil || len(replaced) == 0 {
-		return err
-	}
-	names := fmt.Sprintf("%q", itemNames(replaced[:min(len(replaced), mostNames)]))
-	if len(replaced) > mostNames {
-		names += fmt.Sprintf(" and %d more, which the node's log lists", len(replaced)-mostNames)
-	}
-	return fmt.Errorf("%w; the restore has already replaced %s", err, names)
-}
-
-func itemNames(items []rules.EntityName) []string {
-	names := make([]string, len(items))
-	for i, item := range items {
-		names[i] = item.String()
-	}
-	return names
+	return query, nil
 }
 
 func backupProblem(err error) error {

@@ -1,38 +1,22 @@
 package admin
 
 import (
-	"context"
+	"errors"
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
-
-	"github.com/ringlimit/ringlimit/front"
 )
 
-// backuper is a cluster that writes some text as its backup, and then returns err.
-type backuper struct {
-	cluster
-	text    string
-	err     error
-	calls   int
-	options RestoreOptions // of the latest restore
-}
-
-func (b *backuper) Backup(_ context.Context, _ Author, to io.Writer) error {
-	b.calls++
-	if b.text != "" {
-		io.WriteString(to, b.text)
-	}
-	return b.err
-}
-
-func (b *backuper) Restore(_ context.Context, _ Author, _ io.Reader, options RestoreOptions) (RestoreReport, error) {
-	b.calls++
-	b.options = options
-	return RestoreReport{}, b.err
+// backupOf returns a backup of a node.
+func backupOf(n *testNode) string {
+	return call(n.handler(Config{Token: []byte(token)}), "GET", BackupPath, "", "Authorization: Bearer "+token).Body.String()
 }
 
 func TestBackupsNeedTheToken(t *testing.T) {
+	n := startNode(t)
+	file := backupOf(n)
 	bearer := "Authorization: Bearer " + token
 	for path, method := range map[string]string{BackupPath: "GET", RestorePath: "POST"} {
 		for _, test := range []struct {
@@ -50,44 +34,50 @@ func TestBackupsNeedTheToken(t *testing.T) {
 			{method, Config{Token: []byte(token), Private: true}, []string{bearer}, 200},
 			{"HEAD", Config{Token: []byte(token)}, []string{bearer}, 405},
 		} {
-			b := &backuper{text: "backup"}
-			test.cfg.Cluster, test.cfg.Rules, test.cfg.Metrics = b, &store{}, metrics
-			w := call(New(test.cfg), test.method, path, "", test.headers...)
-			if w.Code != test.status || (b.calls > 0) != (test.status == 200) {
-				t.Errorf("%s %s %v: status %d after %d calls, want %d", test.method, path, test.headers, w.Code, b.calls, test.status)
+			before := n.audit.String()
+			w := call(n.handler(test.cfg), test.method, path, file, test.headers...)
+			logged := strings.TrimPrefix(n.audit.String(), before)
+			if w.Code != test.status || (logged != "") != (test.status == 200) {
+				t.Errorf("%s %s %v: status %d with the log %q, want %d", test.method, path, test.headers, w.Code, logged, test.status)
 			}
 		}
 	}
 }
 
 func TestRestoreOptionsAreNeverIgnored(t *testing.T) {
-	post := func(cluster Cluster, target string) int {
-		server := New(Config{Cluster: cluster, Rules: &store{}, Metrics: metrics, Token: []byte(token)})
-		return call(server, "POST", target, "", "Authorization: Bearer "+token).Code
+	n := startNode(t)
+	file := backupOf(n)
+	post := func(target string) int {
+		return call(n.handler(Config{Token: []byte(token)}), "POST", target, file, "Authorization: Bearer "+token).Code
 	}
 	for target, want := range map[string]RestoreOptions{
 		RestorePath + "?rules=keep":          {Rules: KeepRules},
 		DryRunRestorePath:                    {DryRun: true},
 		DryRunRestorePath + "?rules=replace": {DryRun: true, Rules: ReplaceRules},
 	} {
-		b := new(backuper)
-		if status := post(b, target); status != 200 || b.options != want {
-			t.Errorf("%s: status %d with %+v", target, status, b.options)
+		options, _ := readRestoreOptions(httptest.NewRequest("POST", target, nil).URL)
+		if status := post(target); status != 200 || options != want {
+			t.Errorf("%s: status %d with %+v", target, status, options)
 		}
 	}
 	for _, query := range []string{"dry-run=true", "dry_run", "dry_run=true", "rules=keep&rules=replace", "rules=", "rules=all", "%"} {
-		b := new(backuper)
-		if status := post(b, RestorePath+"?"+query); status != 400 || b.calls > 0 {
-			t.Errorf("%s: status %d after %d calls", query, status, b.calls)
+		before := n.audit.String()
+		if status := post(RestorePath + "?" + query); status != 400 || n.audit.String() != before {
+			t.Errorf("%s: status %d with the log %s", query, status, &n.audit)
 		}
 	}
 }
 
 func TestFailedBackup(t *testing.T) {
 	for text, status := range map[string]int{"": 503, "a backup that says that it failed": 200} {
-		b := &backuper{text: text, err: front.NewProblem(http.StatusServiceUnavailable, "", "node b is silent")}
-		server := New(Config{Cluster: b, Rules: &store{}, Metrics: metrics, Token: []byte(token)})
-		w := call(server, "GET", BackupPath, "", "Authorization: Bearer "+token)
+		take := func(to io.Writer) error {
+			if text != "" {
+				io.WriteString(to, text)
+			}
+			return errors.New("node b is silent")
+		}
+		server := handler(func(w http.ResponseWriter, r *http.Request) error { return sendBackup(w, r, take) })
+		w := call(server, "GET", BackupPath, "")
 		if w.Code != status || text != "" && w.Body.String() != text {
 			t.Errorf("after %q: status %d with %s", text, w.Code, w.Body)
 		}

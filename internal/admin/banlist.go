@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"net/http"
 	"slices"
 	"time"
 	"weak"
@@ -11,20 +12,38 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
-// ListBans implements Rules.
-func (e *Editor) ListBans(most int) (BanList, error) {
-	n, err := e.get()
+const bansPath = "/v1/bans"
+
+// defaultListedBans is how many bans a request without the parameter max gets.
+const defaultListedBans = 100
+
+// BanList is an overview of the active bans. Unlike GET /v1/blocked, it stays small enough for the dashboard to poll.
+type BanList struct {
+	// Bans has the first of the bans that were made by hand or are in the rule file. Keys and accounts come first.
+	Bans []status.Block `json:"bans"`
+	// Total is the number of all such bans.
+	Total int `json:"total"`
+	// Published is the number of addresses and networks of published lists, which Bans and Total leave out.
+	Published int `json:"published"`
+}
+
+func (s *server) listBans(w http.ResponseWriter, r *http.Request) error {
+	most, err := maxParameter(r, defaultListedBans)
 	if err != nil {
-		return BanList{}, err
+		return err
 	}
-	order := e.banOrderAt(n, time.Now())
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	order := s.banOrderAt(n, time.Now())
 	list := BanList{Total: len(order.names), Published: order.published}
 	for _, name := range order.names[:min(len(order.names), most)] {
 		if block, ok := blockOf(n, blockedName(name)); ok {
 			list.Bans = append(list.Bans, block)
 		}
 	}
-	return list, nil
+	return writePrivate(w, list)
 }
 
 // A banOrder has the active bans in the order of GET /v1/bans. It is immutable.
@@ -39,12 +58,12 @@ type banOrder struct {
 
 // banOrderAt returns the order of the bans. It visits them only if the rules have changed or a ban has ended since the
 // last call, because the dashboard polls the list.
-func (e *Editor) banOrderAt(n *node.Node, now time.Time) *banOrder {
+func (s *server) banOrderAt(n *node.Node, now time.Time) *banOrder {
 	set := n.Rules()
-	order := e.banOrder.Load()
+	order := s.banOrder.Load()
 	if order == nil || !order.isCurrent(set, now) {
 		order = orderBans(n, set, now)
-		e.banOrder.Store(order)
+		s.banOrder.Store(order)
 	}
 	return order
 }
@@ -82,16 +101,16 @@ func orderBans(n *node.Node, set *rules.Set, now time.Time) *banOrder {
 
 // blockOf describes an entry of blocked. It returns false if the entry has just been deleted.
 func blockOf(n *node.Node, name rules.EntityName) (status.Block, bool) {
-	body, etag, exists := n.ListEntry(name)
+	doc, exists := n.Entity(name)
 	var e rules.ListEntry
-	err := json.Unmarshal(body, &e)
+	err := json.Unmarshal(doc.Body, &e)
 	bans := n.Bans(name) // a manual ban comes first
 	if !exists || err != nil || len(bans) == 0 {
 		return status.Block{}, false
 	}
 	return status.Block{
 		IP: e.IP, Client: e.Client, Account: e.Account, Route: e.Route, Until: e.Until,
-		Entry: name.Name, Reason: e.Reason, Source: string(bans[0].Source), ETag: etag,
+		Entry: name.Name, Reason: e.Reason, Source: string(bans[0].Source), ETag: doc.ETag,
 		Subject: status.SubjectOf(e.Client, e.Account, e.IP),
 	}, true
 }

@@ -2,10 +2,12 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // BeginTime is how long the response to POST /v1/begin may take.
@@ -19,25 +21,38 @@ type Begun struct {
 
 // begin has the node serve without the nodes that it waits for. That admits again what only they
 // know, so it is guarded like a change of rules.
-func (s *server) begin(w http.ResponseWriter, r *http.Request) {
-	if r.Method != http.MethodPost {
-		refuseMethod(w, http.MethodPost)
-		return
-	}
-	author, err := s.guard.checkWrite(r)
-	var begun Begun
-	if err == nil {
-		ctx, cancel := context.WithTimeout(r.Context(), BeginTime)
-		defer cancel()
-		begun, err = s.Begin(ctx, author)
-	}
-	var body []byte
-	if err == nil {
-		body, err = json.Marshal(begun)
-	}
+func (s *server) begin(w http.ResponseWriter, r *http.Request) error {
+	author, err := s.guard.authorOf(r)
 	if err != nil {
-		refuse(w, err)
-		return
+		return err
 	}
-	writeJSON(w, body)
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	s.audit.Info("received the command to start serving without the missing nodes", "by", author)
+	if err := awaitBegin(r.Context(), n.Begin); err != nil {
+		return err
+	}
+	begun := Begun{Node: n.Name()}
+	for _, m := range n.Members() {
+		begun.Members = append(begun.Members, string(m.ID))
+	}
+	return writeJSON(w, begun)
+}
+
+// awaitBegin gives begin at most BeginTime, and returns the response if it fails.
+func awaitBegin(ctx context.Context, begin func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, BeginTime)
+	defer cancel()
+	err := begin(ctx)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, node.ErrLeft):
+		return front.NewProblem(http.StatusServiceUnavailable, "", "the node has left its cluster; try another node")
+	case ctx.Err() != nil:
+		return front.NewProblem(http.StatusServiceUnavailable, "", err.Error())
+	}
+	return front.NewProblem(http.StatusConflict, "", err.Error())
 }

@@ -3,8 +3,11 @@ package admin
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
@@ -17,31 +20,50 @@ type ChangedBlocks struct {
 	Warnings []string            `json:"warnings,omitempty"`
 }
 
-// ChangeBlocks implements Rules. It logs one line, because a list may have very many entries.
-func (e *Editor) ChangeBlocks(w Write, body []byte) (Document, error) {
-	n, err := e.get()
+// maxBlockChangeBody is room for a full list of IPv6 networks.
+const maxBlockChangeBody = 12 << 20
+
+// changeBlocks blocks or unblocks many addresses in one change.
+func (s *server) changeBlocks(w http.ResponseWriter, r *http.Request) error {
+	p, err := s.readUnconditional(r)
 	if err != nil {
-		return Document{}, err
+		return s.logIfRejected(r, err)
 	}
-	if !e.lock(w.Abandoned) {
-		return Document{}, e.problemOf(n, w.Entity, live.ErrAbandoned)
+	body, err := readBody(w, r, maxBlockChangeBody)
+	if err != nil {
+		return err
+	}
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	changed, err := s.Editor.changeBlocks(n, body, p)
+	if err != nil {
+		return s.Editor.problemOf(n, blockedName(""), err)
+	}
+	Confirmation(changed.Confirmation).setHeaders(w.Header())
+	result, _ := json.Marshal(ChangedBlocks{changed.Counts, changed.DryRun, changed.Examples, describeLockouts(changed.Lockouts)}) // texts and numbers
+	writeEncoded(w, result)
+	return nil
+}
+
+// changeBlocks logs one line, because a list may have very many entries.
+func (e *Editor) changeBlocks(n *node.Node, body []byte, p live.Precondition) (rulebook.ChangedBlocks, error) {
+	if !e.lock(p.Abandoned) {
+		return rulebook.ChangedBlocks{}, live.ErrAbandoned
 	}
 	defer e.unlock()
-	changed, err := n.ChangeBlocks(w.Author.String(), body, w.Abandoned)
-	if err != nil {
-		return Document{}, e.problemOf(n, w.Entity, err)
+	changed, err := n.ChangeBlocks(p.Author, body, p.Abandoned)
+	if err != nil || changed.DryRun {
+		return changed, err
 	}
 	counts := changed.Counts
-	warnings := describeLockouts(changed.Lockouts)
-	if !changed.DryRun {
-		e.audit.Info("blocks changed", "by", w.Author.String(), "reason", changed.Reason,
-			"added", counts.Added, "updated", counts.Updated, "unchanged", counts.Unchanged, "removed", counts.Removed)
-		if len(warnings) > 0 {
-			e.log.Warn("the blocked networks may lock out your own traffic", "reason", changed.Reason, "networks", warnings)
-		}
+	e.audit.Info("blocks changed", "by", p.Author, "reason", changed.Reason,
+		"added", counts.Added, "updated", counts.Updated, "unchanged", counts.Unchanged, "removed", counts.Removed)
+	if len(changed.Lockouts) > 0 {
+		e.log.Warn("the blocked networks may lock out your own traffic", "reason", changed.Reason, "networks", describeLockouts(changed.Lockouts))
 	}
-	result, err := json.Marshal(ChangedBlocks{counts, changed.DryRun, changed.Examples, warnings})
-	return Document{Body: result, Confirmation: Confirmation(changed.Confirmation)}, err
+	return changed, nil
 }
 
 // maxNamedLockouts is how many networks the warnings about one change name.

@@ -1,25 +1,26 @@
 package admin
 
 import (
+	"bytes"
 	"net/http"
-	"strings"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/entrypatch"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Change is a request to change one entity.
 type Change struct {
-	Write
-
+	Entity rules.EntityName
 	Method string // PUT, DELETE, or for a client or account PATCH
 	Body   []byte
-	DryRun bool // make all checks, but change nothing
+
+	live.Precondition
 }
 
 // Outcome is the result of a [Change]. It is the body of the response to a PATCH or a dry run.
@@ -37,40 +38,70 @@ type Outcome struct {
 	Confirmation `json:",inline"`
 }
 
-// DryRunPrefix, in place of /v1/ in the path of an entity, asks for a dry run. It is part of the path because a
-// server that ignored a parameter would make the change.
-const DryRunPrefix = "/v1/dry-run/"
+// WrittenETag is the response header that has the entity tag of what a PUT has written. The
+// header ETag is only set if the client sent exactly these bytes: otherwise the client could
+// cache its own version with the tag (RFC 9110, section 9.3.4).
+const WrittenETag = "Ringlimit-Etag"
 
-// cutDryRunPrefix turns the dry run of a change to an entity into the request for the real change, which decides what
-// role is needed. It returns other requests as they are.
-func cutDryRunPrefix(r *http.Request) (change *http.Request, dryRun bool) {
-	if !strings.HasPrefix(r.URL.Path, DryRunPrefix) {
-		return r, false
+func (s *server) change(w http.ResponseWriter, r *http.Request, name rules.EntityName, dryRun bool) error {
+	c, err := s.readChange(w, r, name)
+	if err != nil {
+		return s.logIfRejected(r, err)
 	}
-	path := strings.Replace(r.URL.Path, "dry-run/", "", 1)
-	if _, isEntity := entityOf(path); !isEntity {
-		return r, false
+	c.DryRun = dryRun
+	n, err := s.node()
+	if err != nil {
+		return err
 	}
-	change = r.Clone(r.Context())
-	change.URL.Path = path
-	change.URL.RawPath = ""
-	return change, true
+	outcome, err := s.Editor.change(n, c)
+	outcome.setHeaders(w.Header()) // also for 404, which answers a repeated deletion
+	switch {
+	case err != nil:
+		return err
+	case c.DryRun, c.Method == http.MethodPatch:
+		return writeOutcome(w, outcome)
+	case c.Method == http.MethodPut:
+		answerPut(w, r, c.Body, outcome)
+	default:
+		setWarnings(w.Header(), outcome.Warnings)
+		reportRemaining(w.Header(), n, name)
+		w.WriteHeader(http.StatusNoContent)
+	}
+	return nil
 }
 
-var errDryRunParameter = &limit.InputError{
-	Field:   "query",
-	Problem: "cannot ask for a dry run, so nothing was changed; remove the parameter, and replace /v1/ in the path with " + DryRunPrefix,
+func (s *server) readChange(w http.ResponseWriter, r *http.Request, name rules.EntityName) (c Change, err error) {
+	c = Change{Entity: name, Method: r.Method}
+	c.Precondition, err = s.readPrecondition(r)
+	if err == nil && r.Method != http.MethodDelete {
+		c.Body, err = readBody(w, r, maxBodyOf(name.Kind))
+	}
+	if err == nil && r.Method == http.MethodPatch {
+		err = s.authorizePatch(r, c)
+	}
+	return c, err
 }
 
-// hasDryRunParameter reports whether a query has a parameter such as dry_run or dryRun. Other APIs take one, and
-// ignoring it would make a change that the caller only wanted to try.
-func hasDryRunParameter(query string) bool {
-	for parameter := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' || c == ';' }) {
-		if strings.HasPrefix(strings.ToLower(parameter), "dry") {
-			return true
-		}
+// readPrecondition returns the author and the conditions of a change.
+func (s *server) readPrecondition(r *http.Request) (p live.Precondition, err error) {
+	p.Abandoned = r.Context().Done()
+	p.Author, err = s.guard.authorOf(r)
+	if err == nil {
+		p.IfMatch, err = condition(r.Header, "If-Match")
 	}
-	return false
+	if err == nil {
+		p.IfNoneMatch, err = condition(r.Header, "If-None-Match")
+	}
+	return p, err
+}
+
+// readUnconditional is like readPrecondition, for a change of many entities, which has no entity tag.
+func (s *server) readUnconditional(r *http.Request) (live.Precondition, error) {
+	p, err := s.readPrecondition(r)
+	if err == nil && p.IfMatch+p.IfNoneMatch != "" {
+		err = &limit.InputError{Field: "If-Match", Problem: "is not supported here, and neither is If-None-Match; remove the header"}
+	}
+	return p, err
 }
 
 // authorizePatch refuses a patch that needs the role full, unless the caller has it. The role support is enough to
@@ -82,21 +113,32 @@ func (s *server) authorizePatch(r *http.Request, c Change) error {
 	}
 	name := address.CutKeyPrefix(c.Entity.Name)
 	_, isAddress := address.ParsePrefix(name)
-	isNetwork := c.Entity.Kind == Client && isAddress && !namesOneCustomer("ip="+name, s.IPv6Prefix)
+	isNetwork := c.Entity.Kind == rules.ClientEntity && isAddress && !namesOneCustomer("ip="+name, s.ipv6Prefix)
 	if patch.IsTemporary() && !isNetwork {
 		return nil
 	}
 	return s.guard.require(r, access.RoleFull)
 }
 
-func writeOutcome(w http.ResponseWriter, o Outcome) {
-	body, err := json.Marshal(o, jsontext.AllowInvalidUTF8(true))
-	if err != nil {
-		refuse(w, err)
-		return
-	}
+func writeOutcome(w http.ResponseWriter, o Outcome) error {
 	if o.ETag != "" {
 		w.Header().Set(WrittenETag, o.ETag)
 	}
-	writeJSON(w, body)
+	return writeJSON(w, o)
+}
+
+func answerPut(w http.ResponseWriter, r *http.Request, sent []byte, o Outcome) {
+	h := w.Header()
+	if bytes.Equal(sent, o.Body) {
+		h.Set("ETag", o.ETag)
+	}
+	h.Set(WrittenETag, o.ETag)
+	setWarnings(h, o.Warnings)
+	// The body is what is now in force at this path (RFC 9110, section 8.7).
+	h.Set("Content-Location", r.URL.EscapedPath())
+	h.Set("Content-Type", "application/json")
+	if o.Created {
+		w.WriteHeader(http.StatusCreated)
+	}
+	w.Write(o.Body)
 }

@@ -27,22 +27,14 @@ type Confirmation struct {
 // a [Confirmation].
 const ConfirmPath = "/v1/confirm"
 
-func (s *server) confirm(w http.ResponseWriter, r *http.Request) {
-	if r.Method != http.MethodPost {
-		refuseMethod(w, http.MethodPost)
-		return
-	}
-	_, err := s.guard.checkWrite(r) // it delays other changes
-	var confirmation Confirmation
-	if err == nil {
-		confirmation, err = s.Rules.Confirm()
-	}
+func (s *server) confirm(w http.ResponseWriter, _ *http.Request) error {
+	n, err := s.node()
 	if err != nil {
-		refuse(w, err)
-		return
+		return err
 	}
-	confirmation.setHeaders(w.Header())
+	Confirmation(n.ConfirmRules()).setHeaders(w.Header())
 	w.WriteHeader(http.StatusNoContent)
+	return nil
 }
 
 func (c Confirmation) setHeaders(h http.Header) {

@@ -22,7 +22,9 @@ func TestAuditOfWhatCannotBeRead(t *testing.T) {
 		if is != "" {
 			written.Is = []byte(is)
 		}
-		e.logWrite(new(rules.Set), new(rules.Set), Write{Entity: Entity{Kind: Tier, Name: "free"}, Author: Author{Address: "x", Token: true}}, written)
+		change := Change{Entity: rules.EntityName{Kind: rules.TierEntity, Name: "free"}}
+		change.Author = Author{Address: "x", Token: true}.String()
+		e.logWrite(new(rules.Set), new(rules.Set), change, written)
 		var line map[string]string
 		err := json.Unmarshal(log.Bytes(), &line) // fails for two lines
 		delete(line, "time")

@@ -4,23 +4,17 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/backend"
-	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 )
 
-// Embedded is [Handler] for a node inside another program. Such a node has no HTTP port, so the handler also
-// serves the commands that use that port. If cfg has a token, everything but /metrics and the dashboard's
-// files needs it. Otherwise only callers on this machine are served.
-func Embedded(cfg Config, e *Editor, identity *httpfront.Identity, checker backend.Node) http.Handler {
-	ServeChecks(&cfg, checker, httpapi.Config{Identity: (*gate.Identity)(identity), Logger: e.log})
-	cfg.Private = cfg.Token != nil || cfg.Tokens != nil || cfg.NamedTokens != nil
+// Embedded is [Handler] for a node inside another program. If cfg has a token, everything but /metrics and the
+// dashboard's files needs it. Otherwise only callers on this machine are served.
+func Embedded(cfg Config) http.Handler {
+	cfg.Private = cfg.Token != nil || cfg.NamedTokens != nil
 	if cfg.Private {
-		return Handler(cfg, e, identity)
+		return Handler(cfg)
 	}
-	return onlyLocal(Handler(cfg, e, identity))
+	return onlyLocal(Handler(cfg))
 }
 
 // onlyLocal is needed because a handler, unlike the command, cannot refuse to listen off loopback.

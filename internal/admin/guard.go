@@ -27,7 +27,7 @@ type guard struct {
 }
 
 func newGuard(cfg *Config) *guard {
-	hasTokens := cfg.Token != nil || cfg.Tokens != nil || cfg.NamedTokens != nil
+	hasTokens := cfg.Token != nil || cfg.NamedTokens != nil
 	return &guard{
 		tokens:  cfg.allTokens,
 		names:   cfg.Names,
@@ -39,18 +39,30 @@ func newGuard(cfg *Config) *guard {
 
 // allTokens returns the tokens that the server accepts now.
 func (c *Config) allTokens() []access.AdminToken {
-	secrets := [][]byte{c.Token}
-	if c.Tokens != nil {
-		secrets = c.Tokens()
-	}
 	var tokens []access.AdminToken
 	if c.NamedTokens != nil {
 		tokens = append(tokens, c.NamedTokens()...)
 	}
-	for _, secret := range secrets {
-		tokens = append(tokens, access.AdminToken{Secret: secret, Role: access.RoleFull})
-	}
+	tokens = append(tokens, access.AdminToken{Secret: c.Token, Role: access.RoleFull})
 	return slices.DeleteFunc(tokens, func(t access.AdminToken) bool { return len(t.Secret) == 0 })
+}
+
+// Author is the client that changes something, as far as it is known.
+type Author struct {
+	Address string // host:port of its end of the connection
+	Token   bool   // it has sent the token
+	Name    string // in the certificate by which it was let in; empty: by none
+}
+
+// String names the author in logs.
+func (a Author) String() string {
+	if a.Name != "" {
+		return a.Name + " at " + a.Address
+	}
+	if a.Token {
+		return "admin token from " + a.Address
+	}
+	return "unauthenticated caller at " + a.Address
 }
 
 // caller is the sender of a request, as far as it is known.
@@ -152,13 +164,13 @@ func (g *guard) isCrossSite(r *http.Request, c caller, p permission) bool {
 	return true
 }
 
-// checkWrite returns the author of a request that the server has authorized.
-func (g *guard) checkWrite(r *http.Request) (Author, error) {
+// authorOf names the author of a request that the server has authorized. It fails if the token has been removed since.
+func (g *guard) authorOf(r *http.Request) (string, error) {
 	c := g.identify(r)
 	if c.role == "" {
-		return Author{}, unauthorized(r)
+		return "", unauthorized(r)
 	}
-	return c.Author, nil
+	return c.String(), nil
 }
 
 // require returns an error unless the caller has the role. It is for a handler whose role depends on the body.

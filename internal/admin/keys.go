@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -15,27 +14,53 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/limitjson"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/membership"
 )
 
-// key responds with {"key","partition","owner","tier","exempt","holders"} and the members of the verdict that a
+const keysPath = "/v1/keys/"
+
+// locateKey responds with {"key","partition","owner","tier","exempt","holders"} and the members of the verdict that a
 // check of cost 1 would get now. It counts nothing. If the key is an address, the response may
 // have the key that the servers make of it.
-func (s *server) key(w http.ResponseWriter, r *http.Request, key string) {
-	req, err := locateRequest(key, r.URL)
-	var at Location
-	if err == nil {
-		at, err = s.Cluster.Locate(r.Context(), req)
-	}
+func (s *server) locateKey(w http.ResponseWriter, r *http.Request) error {
+	req, err := locateRequest(r.URL)
 	if err != nil {
-		respond.ProblemOf(err).Write(w)
-		return
+		return err
 	}
-	writeJSON(w, locationJSON(&at, time.Now()))
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	at, err := s.locate(r.Context(), n, req)
+	if err != nil {
+		return err
+	}
+	writeEncoded(w, locationJSON(&at, time.Now()))
+	return nil
 }
 
-// locateRequest reads the query. It refuses unknown parameters, because a misspelled one would
+// locateDescriptor is like locateKey for one of Envoy's descriptors, written like plan=free,user=ann.
+func (s *server) locateDescriptor(w http.ResponseWriter, r *http.Request) error {
+	query, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil || len(query) != 2 || len(query["domain"]) != 1 || len(query["descriptor"]) != 1 {
+		return &limit.InputError{Field: "query", Problem: "must have one domain and one descriptor; write it like ?domain=edge&descriptor=user=ann"}
+	}
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	at, err := n.LocateDescriptor(r.Context(), query.Get("domain"), query.Get("descriptor"))
+	if err != nil {
+		return err
+	}
+	writeEncoded(w, locationJSON(&location{Location: at}, time.Now()))
+	return nil
+}
+
+// locateRequest reads the key and the query. It refuses unknown parameters, because a misspelled one would
 // lead to another counter.
-func locateRequest(key string, u *url.URL) (limit.Request, error) {
+func locateRequest(u *url.URL) (limit.Request, error) {
+	key := strings.TrimPrefix(u.Path, keysPath)
 	req := limit.Request{Key: keytext.Fit(key), Peek: true}
 	query, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
@@ -44,9 +69,7 @@ func locateRequest(key string, u *url.URL) (limit.Request, error) {
 	for name, values := range query {
 		switch value := values[0]; {
 		case name == "attribute":
-			if req.Attributes, err = parseAttributes(values); err != nil {
-				return req, err
-			}
+			req.Attributes, err = parseAttributes(values)
 		case len(values) > 1:
 			return req, &limit.InputError{Field: name, Problem: "is given more than once"}
 		case name == "route":
@@ -54,19 +77,16 @@ func locateRequest(key string, u *url.URL) (limit.Request, error) {
 		case name == "tier":
 			req.Tier = value
 		case name == "literal":
-			if req.Literal, err = strconv.ParseBool(value); err != nil {
-				return req, &limit.InputError{Field: name, Problem: "must be true or false"}
-			}
+			req.Literal, err = parseBool(name, value)
 		case name == "limit":
-			if req.Limit, err = limitjson.Parse(value); err != nil {
-				return req, err
-			}
+			req.Limit, err = limitjson.Parse(value)
 		case name == "ip":
-			if req.IP, err = respond.ParseIP("ip", value); err != nil {
-				return req, err
-			}
+			req.IP, err = respond.ParseIP("ip", value)
 		default:
 			return req, &limit.InputError{Field: fmt.Sprintf("%.60s", name), Problem: "unknown parameter; expected one of: route, tier, ip, attribute, limit, literal"}
+		}
+		if err != nil {
+			return req, err
 		}
 	}
 	return req, nil
@@ -90,23 +110,23 @@ func parseAttributes(pairs []string) (map[string]string, error) {
 
 // locationResponse has the fields that come before the verdict.
 type locationResponse struct {
-	Key       string           `json:"key"`
-	Partition *int             `json:"partition,omitzero"`
-	Owner     *string          `json:"owner,omitzero"`
-	Tier      string           `json:"tier,omitzero"` // empty if the rule is the client's own
-	Exempt    bool             `json:"exempt,omitzero"`
-	Holders   []holderResponse `json:"holders,omitzero"`
+	Key       string             `json:"key"`
+	Partition *int               `json:"partition,omitzero"`
+	Owner     *membership.NodeID `json:"owner,omitzero"`
+	Tier      string             `json:"tier,omitzero"` // empty if the rule is the client's own
+	Exempt    bool               `json:"exempt,omitzero"`
+	Holders   []holderResponse   `json:"holders,omitzero"`
 }
 
 type holderResponse struct {
-	Node     string `json:"node"`
-	Holds    int64  `json:"holds"`
-	Units    int64  `json:"units"`
-	OldestMS int64  `json:"oldest_ms"`
+	Node     membership.NodeID `json:"node"`
+	Holds    int64             `json:"holds"`
+	Units    int64             `json:"units"`
+	OldestMS int64             `json:"oldest_ms"`
 }
 
-func locationJSON(at *Location, now time.Time) []byte {
-	response := locationResponse{Key: at.Key, Exempt: at.Exempt}
+func locationJSON(at *location, now time.Time) []byte {
+	response := locationResponse{Key: at.Name, Exempt: at.exempt}
 	switch rule := at.Verdict.Rule; {
 	case rule == nil:
 	case rule.Tier == limit.CallerTier && at.Owner == "": // a lookup has found it
@@ -117,7 +137,7 @@ func locationJSON(at *Location, now time.Time) []byte {
 		response.Tier = rule.Tier
 	}
 	if at.Holding != nil {
-		for _, h := range at.Holding.Holders {
+		for _, h := range at.Holding.Shares {
 			response.Holders = append(response.Holders, holderResponse{h.Node, h.Holds, h.Units, h.Oldest.Milliseconds()})
 		}
 	}

@@ -2,34 +2,64 @@ package admin
 
 import (
 	"encoding/json"
+	"net/http"
+	"net/url"
+	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
-func nameOf(of Entity) rules.EntityName {
-	return rules.EntityName{Kind: rules.EntityKind(of.Kind), Name: of.Name}
+// blocked serves the list blocked as a whole.
+func (s *server) blocked(w http.ResponseWriter, r *http.Request) error {
+	switch {
+	case isRead(r):
+		return s.listBlocked(w, r)
+	case r.Method == http.MethodPatch:
+		return s.changeBlocks(w, r)
+	}
+	return wrongMethod("GET, HEAD, PATCH")
 }
 
-// listDocument returns an entry of blocked or exempt, or the whole list if the name is empty.
-func listDocument(n *node.Node, of Entity) (Document, bool) {
-	name := nameOf(of)
-	if of.Name == "" {
-		tag := n.RulesETag() // first; see Editor.All
-		return Document{ETag: tag, Body: n.Rules().ListJSON(name.Kind)}, true
-	}
-	body, etag, ok := n.ListEntry(name)
-	stored, _ := n.Rules().FindListEntry(name) // ok is false for an invalid name
-	return Document{Body: body, ETag: etag, Name: stored.Name}, ok
+// listBlocked serves the entries of blocked. With the parameter reason, it serves only those that a command has banned
+// for that reason.
+func (s *server) listBlocked(w http.ResponseWriter, r *http.Request) error {
+	reason := strings.TrimSpace(r.URL.Query().Get("reason"))
+	return s.showRules(w, r, func(n *node.Node) []byte {
+		if reason == "" {
+			return n.Rules().ListJSON(rules.BlockedEntity)
+		}
+		body, _ := json.Marshal(map[rules.EntityKind]any{rules.BlockedEntity: n.BlockedFor(reason)}) // the entries are valid JSON
+		return body
+	})
 }
 
-// BlockedFor implements Rules.
-func (e *Editor) BlockedFor(reason string) (Document, error) {
-	n, err := e.get()
-	if err != nil {
-		return Document{}, err
+func (s *server) listExempt(w http.ResponseWriter, r *http.Request) error {
+	return s.showRules(w, r, func(n *node.Node) []byte { return n.Rules().ListJSON(rules.ExemptEntity) })
+}
+
+// RuleFileUntilHeader is in the response to the deletion of an entry of blocked or exempt if the rule file has the
+// same entry, which remains active. Its value is the end of that entry in RFC 3339 format, or [Forever].
+const RuleFileUntilHeader = "Ringlimit-Rule-File-Until"
+
+// Forever is the value of [RuleFileUntilHeader] for an entry without an end.
+const Forever = "forever"
+
+// PublishedListsHeader is in the response to the deletion of an entry of blocked if published lists still ban it. It
+// has their names, percent-encoded and separated by commas.
+const PublishedListsHeader = "Ringlimit-Published-Lists"
+
+// reportRemaining sets the headers that say why a deleted entry of blocked or exempt is still active, if it is.
+func reportRemaining(h http.Header, n *node.Node, name rules.EntityName) {
+	if !name.Kind.IsList() {
+		return
 	}
-	tag := n.RulesETag() // first; see Editor.All
-	body, err := json.Marshal(map[rules.EntityKind]any{rules.BlockedEntity: n.BlockedFor(reason)})
-	return Document{ETag: tag, Body: body}, err
+	ruleFileUntil, lists := OtherSources(bansOf(n, name))
+	if ruleFileUntil != "" {
+		h.Set(RuleFileUntilHeader, ruleFileUntil)
+	}
+	if len(lists) > 0 {
+		h.Set(PublishedListsHeader, strings.Join(each.Map(lists, url.PathEscape), ","))
+	}
 }

@@ -1,134 +1,119 @@
 package admin
 
 import (
-	"context"
-	"slices"
+	"net/http"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
-	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/go-json-experiment/json"
+
+	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Lookup implements Cluster.
-func (a nodeCluster) Lookup(ctx context.Context, req limit.Request) (status.Lookup, error) {
-	n, err := a.get()
-	if err != nil {
-		return status.Lookup{}, err
-	}
-	reader := a.nameReader(n)
-	a.setIP(&req, reader)
-	found, err := n.Lookup(ctx, req)
-	if err != nil {
-		return status.Lookup{}, err
-	}
-	if err := clientname.CheckTyped(&req, "mark it as literal"); err != nil && isUnknown(&found) {
-		return status.Lookup{}, err
-	}
-	addCommands(&found, req, reader)
-	tagOverrides(&found, n)
-	return found, nil
+// A lookup changes nothing. It is a POST because a key in a URL would end up in access logs.
+const (
+	LookupPath      = "/v1/lookup"
+	lookupResetPath = "/v1/lookup/reset"
+)
+
+type lookupRequest struct {
+	Search  *string         `json:"search"`
+	Subject *status.Subject `json:"subject"`
+
+	Key        string    `json:"key"`
+	IP         string    `json:"ip"`
+	Tier       string    `json:"tier"`
+	Route      string    `json:"route"`
+	Attributes stringMap `json:"attributes"`
+	Literal    bool      `json:"literal"`
 }
 
-// FindCustomer implements Cluster.
-func (a nodeCluster) FindCustomer(ctx context.Context, subject status.Subject, req limit.Request) (status.Lookup, error) {
-	n, err := a.get()
-	if err != nil {
-		return status.Lookup{}, err
-	}
-	requests.MaskIP(&req, a.identity.Network(req.IP))
-	found, err := n.FindCustomer(ctx, subject, req)
-	if err != nil {
-		return status.Lookup{}, err
-	}
-	if kind := found.Subject.Kind; kind == status.AttributeSubject || kind == status.DescriptorSubject {
-		return found, nil
-	}
-	req, err = usage.RequestFor(found.Subject, req)
-	reader := a.nameReader(n)
-	reader.DefaultIP(&req)
-	addCommands(&found, req, reader)
-	tagOverrides(&found, n)
-	return found, err
+// resetRequest is a [status.ResetRequest] whose field by may be an empty list.
+type resetRequest struct {
+	status.ResetRequest
+	By stringMap `json:"by"`
 }
 
-// ResetCustomer implements Cluster.
-func (a nodeCluster) ResetCustomer(ctx context.Context, by Author, req status.ResetRequest) (status.ResetReport, error) {
-	n, err := a.get()
-	if err != nil {
-		return status.ResetReport{}, err
-	}
-	return n.ResetCustomer(ctx, req, by.String())
-}
+// stringMap is a JSON object of strings. It also accepts [], which is how PHP writes an empty map.
+type stringMap map[string]string
 
-// addCommands adds the commands that help the client whom req has found.
-func addCommands(found *status.Lookup, req limit.Request, reader clientname.Reader) {
-	isHash := reader.Hashing && strings.HasPrefix(req.Key, rules.HashedPrefix)
-	if !isHash { // the command needs the key
-		req.Key = found.Key
-		req.Secret = found.Hash != ""
-		found.Commands = resetCommands(&req, found)
-	}
-	found.Commands = append(found.Commands, accountCommands(&req, found)...)
-	found.Commands = append(found.Commands, unblockCommands(found.Blocks)...)
-}
-
-// isUnknown reports whether the cluster is sure that it has nothing about a client. Counters that a reset has emptied
-// do not count, because a reset of a misspelled key leaves them too.
-func isUnknown(found *status.Lookup) bool {
-	isUsed := func(l status.ClientLimit) bool {
-		return !l.Shared && (l.Used+l.Over > 0 || l.State == status.LimitBlocked)
-	}
-	isInRules := found.Entry != "" || found.Exempt || len(found.Blocks) > 0
-	isKnown := found.Known && (isInRules || slices.ContainsFunc(found.Limits, isUsed))
-	return !isKnown && !found.Incomplete
-}
-
-// checkKey returns an error if the key looks like a broken address, and the cluster knows no such client.
-func checkKey(ctx context.Context, n *node.Node, req limit.Request) error {
-	broken := clientname.CheckTyped(&req, "add --literal to the command, or literal=true to the query")
-	if broken == nil {
+func (m *stringMap) UnmarshalJSON(data []byte) error {
+	if strings.Join(strings.Fields(string(data)), "") == "[]" {
 		return nil
 	}
-	found, err := n.Lookup(ctx, req)
-	if err == nil && isUnknown(&found) {
-		return broken
+	return json.Unmarshal(data, (*map[string]string)(m))
+}
+
+func (s *server) lookUp(w http.ResponseWriter, r *http.Request) error {
+	const example = `{"key":"alice"}; it may have search or subject in place of key, and also ip, tier, route, attributes and literal`
+	var asked lookupRequest
+	if err := readJSON(w, r, &asked, example); err != nil {
+		return err
 	}
-	return err
-}
-
-func (a nodeCluster) nameReader(n *node.Node) clientname.Reader {
-	return clientname.Reader{IPv6Prefix: (*gate.Identity)(a.identity).IPv6Prefix(), Hashing: n.Rules().Names() != rules.PlainNames}
-}
-
-// setIP cuts the request's address to its network, as the HTTP server does. The default is the address in the key.
-func (a nodeCluster) setIP(req *limit.Request, reader clientname.Reader) {
-	requests.MaskIP(req, a.identity.Network(req.IP))
-	reader.DefaultIP(req)
-}
-
-// otherTiers returns the tiers to try for a client, if req has no tier.
-func otherTiers(ctx context.Context, n *node.Node, req limit.Request) []string {
-	if req.Tier != "" || req.Limit != nil {
-		return nil
-	}
-	found, err := n.Lookup(ctx, req)
+	req, err := asked.request()
 	if err != nil {
-		return nil
+		return err
 	}
-	if found.Tier != rules.DefaultTier { // the counters may have told the lookup this tier
-		return []string{found.Tier}
+	subject, err := asked.subject()
+	if err != nil {
+		return err
 	}
-	var tiers []string
-	for _, l := range found.Limits {
-		if l.Tier != "" && l.State != status.LimitUnavailable {
-			tiers = append(tiers, l.Tier)
-		}
+	n, err := s.node()
+	if err != nil {
+		return err
 	}
-	return slices.Compact(tiers)
+	var found status.Lookup
+	if subject == nil {
+		found, err = s.findClient(r.Context(), n, req)
+	} else {
+		found, err = s.findCustomer(r.Context(), n, *subject, req)
+	}
+	if err != nil {
+		return err
+	}
+	return writePrivate(w, found)
+}
+
+func (l *lookupRequest) request() (req limit.Request, err error) {
+	req = limit.Request{Key: l.Key, Tier: l.Tier, Route: l.Route, Attributes: l.Attributes, Literal: l.Literal}
+	if l.IP != "" {
+		req.IP, err = respond.ParseIP("ip", l.IP)
+	}
+	return req, err
+}
+
+// subject returns the subject of a request that has Search or Subject, and otherwise nil.
+func (l *lookupRequest) subject() (*status.Subject, error) {
+	switch {
+	case l.Search == nil && l.Subject == nil:
+		return nil, nil
+	case l.Key != "" || l.Search != nil && l.Subject != nil:
+		return nil, &limit.InputError{Field: "body", Problem: "must have only one of key, search and subject"}
+	case l.Subject != nil && l.Subject.Kind == "":
+		return nil, &limit.InputError{Field: "subject", Problem: "has no kind; use key, account, address, attribute or descriptor"}
+	case l.Subject != nil:
+		return l.Subject, nil
+	case strings.TrimSpace(*l.Search) == "":
+		return nil, &limit.InputError{Field: "search", Problem: "is empty; give a key, an account or an IP address"}
+	}
+	return &status.Subject{Name: *l.Search}, nil
+}
+
+func (s *server) resetCustomer(w http.ResponseWriter, r *http.Request) error {
+	const example = `{"subject":{"kind":"key","name":"alice"}}; it may also have rule, tier, by and dry_run`
+	var asked resetRequest
+	if err := readJSON(w, r, &asked, example); err != nil {
+		return err
+	}
+	asked.ResetRequest.By = asked.By
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	report, err := n.ResetCustomer(r.Context(), asked.ResetRequest, s.guard.identify(r).String())
+	if err != nil {
+		return err
+	}
+	return writePrivate(w, report)
 }

@@ -13,7 +13,7 @@ import (
 
 // outcomeOf describes a change that has been made or tried. earlier has the rules before it. findUsed is for a raise.
 func outcomeOf(n *node.Node, earlier *rules.Set, c Change, written rulebook.Written, findUsed func() consequence.UsedLimits) Outcome {
-	name := rules.EntityName{Kind: rules.EntityKind(c.Entity.Kind), Name: written.Name}
+	name := rules.EntityName{Kind: c.Entity.Kind, Name: written.Name}
 	o := Outcome{
 		DryRun:       c.DryRun,
 		Entity:       name.String(),

@@ -22,12 +22,10 @@ func tagOverrides(found *status.Lookup, n *node.Node) {
 // reader overwrite a change that they have not seen.
 func tagOfOverride(seen *status.Override, n *node.Node) string {
 	name := rules.EntityName{Kind: rules.ClientEntity, Name: seen.Of.Name}
-	read := n.Client
 	if seen.Of.Kind == status.AccountSubject {
 		name.Kind = rules.AccountEntity
-		read = n.Account
 	}
-	_, etag, _ := read(name.Name) // first, so that the tag is not newer than the overrides below
+	entry, _ := n.Entity(name) // first, so that the tag is not newer than the overrides below
 	customer, _ := rules.CustomerOf(n.Rules(), name)
 	isUnchanged := slices.ContainsFunc(customer.Overrides(), func(o rules.CustomerOverride) bool {
 		return o.Rule == seen.Rule && o.Text == seen.Text && o.Until.Equal(seen.Until)
@@ -35,5 +33,5 @@ func tagOfOverride(seen *status.Override, n *node.Node) string {
 	if !isUnchanged {
 		return staleTag
 	}
-	return etag
+	return entry.ETag
 }

@@ -74,10 +74,10 @@ func (p *patching) attempt() (rulebook.Written, error) {
 	if err != nil {
 		return rulebook.Written{}, err
 	}
-	current, _ := document(p.node, entity)
+	current, _ := p.node.Entity(entity)
 	body, err := p.patch.Apply(current.Body, p.now)
 	if err == nil && p.isConditional() {
-		_, err = p.check(entity, preconditionOf(p.change))
+		_, err = p.check(entity, p.change.Precondition)
 	}
 	if err != nil {
 		return rulebook.Written{}, err
@@ -90,8 +90,8 @@ func (p *patching) attempt() (rulebook.Written, error) {
 }
 
 // replace stores body, or deletes the entry if body is nil, provided that the cluster still has the current entry.
-func (p *patching) replace(entity Entity, current Document, body []byte) (rulebook.Written, error) {
-	condition := live.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author.String()}
+func (p *patching) replace(entity rules.EntityName, current rulebook.Document, body []byte) (rulebook.Written, error) {
+	condition := live.Precondition{IfMatch: current.ETag, Abandoned: p.change.Abandoned, DryRun: p.change.DryRun, Author: p.change.Author}
 	if current.Body == nil {
 		condition.IfMatch, condition.IfNoneMatch = "", "*"
 	}
@@ -101,17 +101,17 @@ func (p *patching) replace(entity Entity, current Document, body []byte) (rulebo
 		confirmed.Was, confirmed.Is, confirmed.ETag = current.Body, current.Body, current.ETag
 		return confirmed, err
 	case body == nil:
-		return remove(p.node, entity, condition)
+		return p.node.DeleteEntity(entity, condition)
 	}
-	return put(p.node, entity, body, condition)
+	return p.node.PutEntity(entity, body, condition)
 }
 
-func isSameEntry(entity Entity, canonical, body []byte) bool {
+func isSameEntry(entity rules.EntityName, canonical, body []byte) bool {
 	if canonical == nil || body == nil {
 		return canonical == nil && body == nil
 	}
 	parse := rules.ParseClientBody
-	if entity.Kind == Account {
+	if entity.Kind == rules.AccountEntity {
 		parse = rules.ParseAccountBody
 	}
 	parsed, _ := parse(entity.Name, body) // the write will report an error
@@ -120,9 +120,9 @@ func isSameEntry(entity Entity, canonical, body []byte) bool {
 
 // check returns ErrPrecondition unless a condition holds for the cluster's entry. It asks by a dry run, because that
 // first fetches the members' rules. The body of the dry run does not matter, and neither does its refusal.
-func (p *patching) check(entity Entity, condition live.Precondition) (rulebook.Written, error) {
+func (p *patching) check(entity rules.EntityName, condition live.Precondition) (rulebook.Written, error) {
 	condition.DryRun = true
-	tried, err := put(p.node, entity, []byte(`{"billing_day":1}`), condition)
+	tried, err := p.node.PutEntity(entity, []byte(`{"billing_day":1}`), condition)
 	if _, refused := errors.AsType[*rules.Error](err); refused || errors.Is(err, live.ErrFull) {
 		err = nil
 	}
@@ -130,9 +130,9 @@ func (p *patching) check(entity Entity, condition live.Precondition) (rulebook.W
 }
 
 // target returns the entry to patch. A new entry must not hide another one, because the client would lose its tier.
-func (p *patching) target() (Entity, error) {
+func (p *patching) target() (rules.EntityName, error) {
 	entity := p.change.Entity
-	if _, exists := document(p.node, entity); exists || entity.Kind != Client {
+	if _, exists := p.node.Entity(entity); exists || entity.Kind != rules.ClientEntity {
 		return entity, nil
 	}
 	hidden, same := rules.HiddenEntry(p.node.Rules(), entity.Name)

@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"context"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
@@ -11,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -22,12 +19,8 @@ const (
 )
 
 // withRoles returns the configuration of a server that has one token of each role.
-func withRoles(s *store) Config {
-	c := &cluster{begin: func(context.Context) error { return nil }}
+func withRoles() Config {
 	return Config{
-		Cluster: c, Begin: c.Begin, Rules: s, Metrics: metrics, Checks: metrics, IPv6Prefix: 64,
-		Resets: func(Author) http.Handler { return metrics },
-		Status: func(context.Context) (status.Cluster, error) { return status.Cluster{}, nil },
 		NamedTokens: func() []access.AdminToken {
 			return []access.AdminToken{
 				{Secret: []byte(readToken), Role: access.RoleRead, Name: "rita"},
@@ -96,6 +89,7 @@ var allRoutes = map[string]grants{
 }
 
 func TestEveryRouteAndMethodForEachRole(t *testing.T) {
+	n := startNode(t)
 	end := time.Now().Add(time.Hour).Unix()
 	for path, granted := range allRoutes {
 		for _, method := range allMethods {
@@ -116,21 +110,21 @@ func TestEveryRouteAndMethodForEachRole(t *testing.T) {
 				newSession(supportKey([]byte(supportToken)), end): dashboard && support,
 				newSession(supportKey([]byte(readToken)), end):    false,
 			} {
-				expectAccess(t, method, path, shown, true, may || path == "/metrics")
-				expectAccess(t, method, path, shown, false, may || local)
+				n.expectAccess(t, method, path, shown, true, may || path == "/metrics")
+				n.expectAccess(t, method, path, shown, false, may || local)
 			}
 		}
 	}
 }
 
-func expectAccess(t *testing.T, method, path, shown string, private, may bool) {
+func (n *testNode) expectAccess(t *testing.T, method, path, shown string, private, may bool) {
 	t.Helper()
-	s := &store{}
-	cfg := withRoles(s)
+	wrote := n.writes()
+	cfg := withRoles()
 	cfg.Private = private
-	w := call(New(cfg), method, path, "{}", "Authorization: Bearer "+shown)
-	if isRefused(w.Code) == may || !may && len(s.done) > 0 {
-		t.Errorf("%s %s with %q, private %v: status %d and %d writes, want allowed %v", method, path, shown, private, w.Code, len(s.done), may)
+	w := call(n.handler(cfg), method, path, "{}", "Authorization: Bearer "+shown)
+	if isRefused(w.Code) == may || !may && wrote() {
+		t.Errorf("%s %s with %q, private %v: status %d and written %v, want allowed %v", method, path, shown, private, w.Code, wrote(), may)
 	}
 }
 
@@ -147,6 +141,7 @@ func TestEveryPermissionIsTested(t *testing.T) {
 }
 
 func TestSupportBansOnlyOneCustomer(t *testing.T) {
+	n := startNode(t)
 	for entry, may := range map[string]bool{
 		"client=a": true, "account=a": true, "client=a&route=GET /": true, "ip=0.0.0.0/0&account=a": true,
 		"ip=192.0.2.1": true, "ip=192.0.2.1/32": true, "ip=2001:db8::1": true, "ip=2001:db8::/64": true,
@@ -155,11 +150,12 @@ func TestSupportBansOnlyOneCustomer(t *testing.T) {
 		"route=/": false, "client=&route=/": false, "route=/%26client=a": false, "sha256=00": false,
 		"ip=192.0.2.1&ip=0.0.0.0/0": false, "ip=0.0.0.0/0&ip=192.0.2.1": false,
 	} {
-		expectAccess(t, "PUT", "/v1/blocked/"+url.PathEscape(entry), supportToken, true, may)
+		n.expectAccess(t, "PUT", "/v1/blocked/"+url.PathEscape(entry), supportToken, true, may)
 	}
 }
 
 func TestARaiseForEveryoneNeedsAFullToken(t *testing.T) {
+	n := startNode(t)
 	end := time.Now().Add(time.Hour).Unix()
 	callers := map[string]bool{
 		fullToken: true, newSession(supportKey([]byte(fullToken)), end): true,
@@ -170,12 +166,12 @@ func TestARaiseForEveryoneNeedsAFullToken(t *testing.T) {
 	for shown, may := range callers {
 		for _, collection := range []string{"/v1/raises/", "/v1/dry-run/raises/"} {
 			for _, name := range []string{"everyone&rule=login", "rule=login&everyone", "%65veryone%26rule=login"} {
-				expectAccess(t, "PUT", collection+name, shown, true, may)
-				expectAccess(t, "DELETE", collection+name, shown, true, may)
+				n.expectAccess(t, "PUT", collection+name, shown, true, may)
+				n.expectAccess(t, "DELETE", collection+name, shown, true, may)
 			}
 		}
 	}
-	expectAccess(t, "PUT", "/v1/raises/client=everyone&rule=everyone", supportToken, true, true)
+	n.expectAccess(t, "PUT", "/v1/raises/client=everyone&rule=everyone", supportToken, true, true)
 }
 
 func TestOtherSitesCannotWrite(t *testing.T) {
@@ -186,9 +182,9 @@ func TestOtherSitesCannotWrite(t *testing.T) {
 		{"Sec-Fetch-Site: cross-site", "Sec-Fetch-Dest: document"},
 		{"Origin: http://page.example:7704", "Host: page.example:7704", "Sec-Fetch-Site: same-origin"}, // DNS rebinding
 	}
-	cfg := withRoles(&store{})
+	cfg := withRoles()
 	cfg.NamedTokens = nil
-	h := New(cfg)
+	h := startNode(t).handler(cfg)
 	for path, granted := range allRoutes {
 		for _, method := range []string{"POST", "PUT", "PATCH", "DELETE"} {
 			if method == granted.local || slices.Contains(strings.Fields(granted.read), method) {
@@ -233,7 +229,7 @@ func TestProxiesMayPassOnTheHeadersOfBrowsers(t *testing.T) {
 		{"PUT", "/v1/blocked/client=a", session + "0", "Origin: http://dashboard.example", false},
 	} {
 		headers := append(strings.Split(c.headers, "\n"), "Authorization: Bearer "+c.shown)
-		w := call(New(withRoles(&store{})), c.method, c.path, "{}", headers...)
+		w := call(startNode(t).handler(withRoles()), c.method, c.path, "{}", headers...)
 		if isRefused(w.Code) == c.may {
 			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
 		}
@@ -242,23 +238,20 @@ func TestProxiesMayPassOnTheHeadersOfBrowsers(t *testing.T) {
 
 func TestTokensAreNamed(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		var log strings.Builder
-		s := &store{}
-		cfg := withRoles(s)
-		cfg.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		h := New(cfg)
+		n := startNode(t)
+		h := n.handler(withRoles())
 		session := newSession(supportKey([]byte(fullToken)), time.Now().Add(time.Hour).Unix())
 		call(h, "PUT", "/v1/blocked/client=a", "{}", "Authorization: Bearer "+session)
-		if len(s.done) != 1 || s.done[0].Author.String() != "fay at 127.0.0.1:5555" {
-			t.Errorf("writes: %+v", s.done)
+		if strings.Count(n.audit.String(), `by="fay at 127.0.0.1:5555"`) != 1 {
+			t.Errorf("writes: %s", &n.audit)
 		}
 		w := call(h, "PUT", "/v1/limits/free", "{}", "Authorization: Bearer "+supportToken)
 		if !strings.Contains(w.Body.String(), "has the role support, but the request needs the role full") {
 			t.Errorf("%d %s", w.Code, w.Body)
 		}
 		call(h, "PATCH", "/v1/clients/a", `{"tier":"pro"}`, "Content-Type: application/json", "Authorization: Bearer "+supportToken)
-		if strings.Count(log.String(), `by="sam at 127.0.0.1:5555"`) != 2 {
-			t.Errorf("the log does not name the rejected token: %s", &log)
+		if strings.Count(n.log.String(), `by="sam at 127.0.0.1:5555"`) != 2 {
+			t.Errorf("the log does not name the rejected token: %s", &n.log)
 		}
 	})
 }

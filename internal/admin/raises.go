@@ -19,28 +19,9 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// ListRaises implements Rules.
-func (e *Editor) ListRaises() ([]status.Raise, error) {
-	n, err := e.get()
-	if err != nil {
-		return nil, err
-	}
-	return n.Raises(), nil
-}
-
-func raiseDocument(n *node.Node, name string) (Document, bool) {
-	r, exists := n.Raise(name)
-	stored := rules.Raise{
-		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
-		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
-	}
-	_, body := stored.Entity()
-	return Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
-}
-
 // checkRaise refuses the PUT of a raise that cannot take effect. It leaves an invalid request to the write.
 func checkRaise(n *node.Node, c Change, findUsed func() consequence.UsedLimits) error {
-	if c.Entity.Kind != Raise || c.Method != http.MethodPut {
+	if c.Entity.Kind != rules.RaiseEntity || c.Method != http.MethodPut {
 		return nil
 	}
 	raise, invalid := n.Rules().PlaceRaise(c.Entity.Name, c.Body)

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 )
 
@@ -22,6 +23,7 @@ type Refusal struct {
 	Accounts []string `json:"accounts,omitempty"`
 
 	authenticate string // the header WWW-Authenticate; empty: none
+	allow        string // the header Allow; empty: none
 }
 
 // FieldError is one mistake in a body.
@@ -45,6 +47,12 @@ func refuse(w http.ResponseWriter, err error) {
 	if r.authenticate != "" {
 		h.Set("WWW-Authenticate", r.authenticate)
 	}
+	if r.allow != "" {
+		h.Set("Allow", r.allow)
+	}
+	if r.Overloaded {
+		limitheaders.SetOverloaded(h)
+	}
 	if r.Status == http.StatusUnsupportedMediaType {
 		h.Set("Accept", "application/json")
 	}
@@ -55,7 +63,6 @@ func refuse(w http.ResponseWriter, err error) {
 	w.Write(body)
 }
 
-func refuseMethod(w http.ResponseWriter, methods string) {
-	w.Header().Set("Allow", methods)
-	refuse(w, front.NewProblem(http.StatusMethodNotAllowed, "", "method not allowed; use "+methods))
+func wrongMethod(allowed string) error {
+	return &Refusal{Problem: front.NewProblem(http.StatusMethodNotAllowed, "", "method not allowed; use "+allowed), allow: allowed}
 }

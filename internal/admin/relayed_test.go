@@ -14,7 +14,7 @@ const (
 )
 
 func TestProxiesAndBrowsersNeedAToken(t *testing.T) {
-	h := New(withRoles(&store{}))
+	h := startNode(t).handler(withRoles())
 	for header, isScript := range map[string]bool{
 		"User-Agent: curl/8.5.0": true,
 		"Sec-Fetch-Mode: cors":   true,
@@ -41,12 +41,13 @@ func TestAServerWithoutTokensRefusesForwardedRequests(t *testing.T) {
 		basicAuth, "X-Forwarded-For: 127.0.0.1", "X-Forwarded-Proto: https", "Forwarded: for=192.0.2.1", "X-Real-IP: 192.0.2.1",
 		"Via: 1.1 Caddy", "X-Envoy-Internal: true",
 	} {
-		s := &store{}
-		h := rulesDoor(s)
+		n := startNode(t)
+		wrote := n.writes()
+		h := n.handler(Config{})
 		for _, request := range []string{"GET /v1/limits", "GET /debug/pprof/", "PUT /v1/limits/a", "PUT /v1/blocked/client=a", "POST /v1/reset"} {
 			method, path, _ := strings.Cut(request, " ")
 			w := call(h, method, path, "{}", header)
-			if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "set admin_token_file") || len(s.done) > 0 {
+			if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "set admin_token_file") || wrote() {
 				t.Errorf("%s with %s: %d %s", request, header, w.Code, w.Body)
 			}
 		}
@@ -54,14 +55,14 @@ func TestAServerWithoutTokensRefusesForwardedRequests(t *testing.T) {
 			t.Errorf("%s for the metrics: status %d", header, got)
 		}
 	}
-	if got := call(rulesDoor(&store{}), "GET", "/v1/members", "", firefox).Code; got != http.StatusOK {
+	if got := call(startNode(t).handler(Config{}), "GET", "/v1/members", "", firefox).Code; got != http.StatusOK {
 		t.Errorf("a local browser: status %d", got)
 	}
 }
 
 // With only a proxy_pass line, nginx adds no header and replaces the Host, but it sends HTTP/1.0.
 func TestNginxWithoutHeadersIsNotLocal(t *testing.T) {
-	withTokens, withoutTokens := New(withRoles(&store{})), rulesDoor(&store{})
+	withTokens, withoutTokens := startNode(t).handler(withRoles()), startNode(t).handler(Config{})
 	for _, test := range []struct {
 		server http.Handler
 		token  string
@@ -82,7 +83,7 @@ func TestNginxWithoutHeadersIsNotLocal(t *testing.T) {
 }
 
 func TestSigningInBehindBasicAuthentication(t *testing.T) {
-	h := New(withRoles(&store{}))
+	h := startNode(t).handler(withRoles())
 	w := call(h, "POST", "/v1/session", "", firefox, basicAuth, "Ringlimit-Token: "+supportToken)
 	_, session, _ := strings.Cut(w.Body.String(), `"support_session":"`)
 	session, _, _ = strings.Cut(session, `"`)
@@ -101,10 +102,10 @@ func TestSigningInBehindBasicAuthentication(t *testing.T) {
 }
 
 func TestANameInTheQuery(t *testing.T) {
-	h := New(withRoles(&store{}))
+	h := startNode(t).handler(withRoles())
 	full, support := "Ringlimit-Token: "+fullToken, "Ringlimit-Token: "+supportToken
 	for _, name := range []string{"a//b", "..", "a/../b", "a%2Fb", "a b+c&dry_run=1?#"} {
-		if got := call(h, "PUT", "/v1/clients/?name="+url.QueryEscape(name), "{}", full).Code; got != http.StatusCreated {
+		if got := call(h, "PUT", "/v1/clients/?name="+url.QueryEscape(name), `{"tier":"pro"}`, full).Code; got != http.StatusCreated {
 			t.Errorf("writing %q: status %d", name, got)
 		}
 		if got := call(h, "GET", "/v1/clients/"+url.PathEscape(name), "", full).Code; got != http.StatusOK {

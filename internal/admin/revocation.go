@@ -17,7 +17,7 @@ const reauthorizeEvery = time.Second
 // Reads and writes that wait for the caller then fail too. Call stop before the handler returns.
 func (s *server) endOnRevocation(w http.ResponseWriter, r *http.Request) (_ *http.Request, stop func()) {
 	asked := r.Clone(r.Context()) // handlers may change the request
-	needed := permissionFor(asked, s.IPv6Prefix)
+	needed := permissionFor(asked, s.ipv6Prefix)
 	ctx, cancel := context.WithCancelCause(r.Context())
 	var watching sync.WaitGroup
 	watching.Go(func() {

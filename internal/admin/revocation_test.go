@@ -2,7 +2,6 @@ package admin
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,12 +10,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
-
-// slowCluster takes a minute for a listing, a backup or a restore, and ignores its context.
-type slowCluster struct{ cluster }
 
 func eachSecond(step func() error) error {
 	for range 60 {
@@ -28,22 +23,29 @@ func eachSecond(step func() error) error {
 	return nil
 }
 
-func (*slowCluster) AllUsage(_ context.Context, _ status.CounterFilter, visit func([]status.Counter, float64) error) error {
-	return eachSecond(func() error { return visit(nil, 0) })
-}
-
-func (*slowCluster) Backup(_ context.Context, _ Author, to io.Writer) error {
-	return eachSecond(func() error {
-		_, err := to.Write([]byte("x"))
-		return err
-	})
-}
-
-func (*slowCluster) Restore(_ context.Context, _ Author, from io.Reader, _ RestoreOptions) (RestoreReport, error) {
-	return RestoreReport{}, eachSecond(func() error {
-		_, err := from.Read(make([]byte, 1))
-		return err
-	})
+// slowRoutes take a minute for a listing, a backup or a restore, and ignore their context.
+func slowRoutes() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle(AllUsagePath, get(func(w http.ResponseWriter, r *http.Request) error {
+		stream := &usageStream{ctx: r.Context(), response: w}
+		return stream.end(eachSecond(func() error { return stream.sendCounters(nil, 0) }))
+	}))
+	mux.Handle(BackupPath, get(func(w http.ResponseWriter, r *http.Request) error {
+		return sendBackup(w, r, func(to io.Writer) error {
+			return eachSecond(func() error {
+				_, err := to.Write([]byte("x"))
+				return err
+			})
+		})
+	}))
+	mux.Handle(RestorePath, post(func(w http.ResponseWriter, r *http.Request) error {
+		from := upload{r.Context(), r.Body, http.NewResponseController(w)}
+		return eachSecond(func() error {
+			_, err := from.Read(make([]byte, 1))
+			return err
+		})
+	}))
+	return mux
 }
 
 func TestALongRequestEndsWithItsToken(t *testing.T) {
@@ -63,7 +65,8 @@ func TestALongRequestEndsWithItsToken(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			var tokens atomic.Value
 			tokens.Store([]access.AdminToken{{Secret: []byte(fullToken), Role: access.RoleFull}})
-			h := New(Config{Cluster: new(slowCluster), Rules: &store{}, Metrics: metrics, NamedTokens: func() []access.AdminToken { return tokens.Load().([]access.AdminToken) }})
+			h := new(testNode).handler(Config{NamedTokens: func() []access.AdminToken { return tokens.Load().([]access.AdminToken) }})
+			h.(*server).mux = slowRoutes()
 			time.AfterFunc(revokeAfter, func() {
 				if test.role == "" {
 					tokens.Store([]access.AdminToken(nil))

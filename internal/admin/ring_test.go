@@ -1,31 +1,29 @@
 package admin
 
 import (
-	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/membership"
 )
 
 func TestRing(t *testing.T) {
-	c := &cluster{ring: Ring{
-		Node:        "b",
-		Fingerprint: 0xab,
-		Members:     []string{"a", "b"},
-		Partitions:  []Partition{{Partition: 0, Phase: "holding", Owner: "b", Holder: "b", Standby: "a", Seeded: true}, {Partition: 1, Phase: "none", Owner: "a", Copied: true}},
-	}}
+	ring := newRingResponse("b", 0xab, []membership.NodeID{"a", "b"}, []node.PartitionInfo{
+		{Partition: 0, Phase: "holding", Owner: "b", Holder: "b", Standby: "a", Seeded: true},
+		{Partition: 1, Phase: "none", Owner: "a", Copied: true},
+	})
 	const want = `{"node":"b","fingerprint":"00000000000000ab","members":["a","b"],` +
 		`"phases":{"acquiring":0,"holding":1,"none":1,"released":0},"incoming":0,"outgoing":0,"unguarded":0,"partitions":[` +
 		`{"partition":0,"phase":"holding","owner":"b","holder":"b","standby":"a","copied":false,"seeded":true},` +
 		`{"partition":1,"phase":"none","owner":"a","holder":"","standby":"","copied":true,"seeded":false}]}`
-	if got := get200(t, newDoor(c), "/v1/ring"); got != want {
+	if got := encoded(t, ring); got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if got := get200(t, newDoor(&cluster{}), "/v1/ring"); !strings.Contains(got, `"members":[],`) || !strings.HasSuffix(got, `"partitions":[]}`) {
+	if got := encoded(t, newRingResponse("", 0, nil, nil)); !strings.Contains(got, `"members":[],`) || !strings.HasSuffix(got, `"partitions":[]}`) {
 		t.Error(got)
 	}
 }
@@ -48,12 +46,13 @@ func TestRingCountsWhatMoves(t *testing.T) {
 		{Partition{Phase: "holding", Owner: "other"}, 0, 1, 1},
 		{Partition{Phase: "holding", Owner: ""}, 0, 1, 1},
 	} {
-		c := &cluster{ring: Ring{Node: "me", Partitions: []Partition{test.p, test.p}}}
+		p := node.PartitionInfo(test.p)
+		ring := newRingResponse("me", 0, nil, []node.PartitionInfo{p, p})
 		var got struct {
 			Incoming, Outgoing, Unguarded int
 			Phases                        map[string]int
 		}
-		if err := json.Unmarshal([]byte(get200(t, newDoor(c), "/v1/ring")), &got, json.MatchCaseInsensitiveNames(true)); err != nil {
+		if err := json.Unmarshal([]byte(encoded(t, ring)), &got, json.MatchCaseInsensitiveNames(true)); err != nil {
 			t.Fatal(err)
 		}
 		if got.Incoming != 2*test.incoming || got.Outgoing != 2*test.outgoing || got.Unguarded != 2*test.unguarded || got.Phases[test.p.Phase] != 2 {
@@ -64,17 +63,16 @@ func TestRingCountsWhatMoves(t *testing.T) {
 
 // A node that has no ring yet responds with an error: an empty ring would be wrong.
 func TestRingBeforeTheNode(t *testing.T) {
-	c := &cluster{err: front.NewProblem(http.StatusServiceUnavailable, "", "the node is joining its cluster")}
-	w := call(newDoor(c), "GET", "/v1/ring", "")
+	w := call(withoutNode(errJoining), "GET", "/v1/ring", "")
 	if w.Code != 503 || !strings.Contains(w.Body.String(), "joining") {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
 
 func TestHead(t *testing.T) {
-	server := httptest.NewServer(newDoor(&cluster{ring: Ring{Node: "a"}}))
+	server := httptest.NewServer(startNode(t).handler(Config{}))
 	defer server.Close()
-	resp, err := server.Client().Head(server.URL + "/v1/ring")
+	resp, err := server.Client().Head(server.URL + "/v1/members")
 	if err != nil {
 		t.Fatal(err)
 	}

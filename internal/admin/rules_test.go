@@ -5,124 +5,52 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
-// store keeps bodies without checking them. done lists the calls.
-type store struct {
-	now   map[Entity]Document
-	done  []Write
-	body  string
-	wrong error
-}
-
-func (s *store) All() (Document, error) {
-	return Document{Body: []byte(`{"tiers":{}}`), ETag: `"3-ab"`}, s.wrong
-}
-
-func (s *store) Get(e Entity) (Document, error) {
-	d, ok := s.now[e]
-	if !ok {
-		return d, front.NewProblem(http.StatusNotFound, string(e.Kind), "there is no such "+string(e.Kind))
-	}
-	return d, nil
-}
-
-func (s *store) Change(c Change) (Outcome, error) {
-	s.done = append(s.done, c.Write)
-	if c.Method == http.MethodDelete {
-		delete(s.now, c.Entity)
-		return Outcome{}, s.wrong
-	}
-	s.body = string(c.Body)
-	if s.wrong != nil {
-		return Outcome{}, s.wrong
-	}
-	_, was := s.now[c.Entity]
-	if s.now == nil {
-		s.now = map[Entity]Document{}
-	}
-	etag := fmt.Sprintf(`"%d-n1"`, len(s.done))
-	s.now[c.Entity] = Document{Body: c.Body, ETag: etag}
-	return Outcome{Created: !was, ETag: etag, Body: c.Body}, nil
-}
-
-func (s *store) ChangeBlocks(w Write, _ []byte) (Document, error) {
-	s.done = append(s.done, w)
-	return Document{}, s.wrong
-}
-
-func (*store) Confirm() (Confirmation, error)            { return Confirmation{}, nil }
-func (*store) StoredKey(key string) string               { return key }
-func (*store) BlockedFor(string) (Document, error)       { return Document{}, nil }
-func (*store) Bans(string) []Ban                         { return nil }
-func (*store) PreviewBan(BanRequest) (BanPreview, error) { return BanPreview{}, nil }
-func (*store) ListBans(int) (BanList, error)             { return BanList{}, nil }
-func (*store) ListRaises() ([]status.Raise, error)       { return nil, nil }
-
-// call sends a request as from this machine. headers are "Name: value".
-func call(h http.Handler, method, target, body string, headers ...string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, "http://127.0.0.1:7704"+target, strings.NewReader(body))
-	r.RemoteAddr = "127.0.0.1:5555"
-	if method == "PUT" {
-		r.Header.Set("Content-Type", "application/json")
-	}
-	for _, line := range headers {
-		name, value, _ := strings.Cut(line, ": ")
-		if name == "Host" {
-			r.Host = value
-			continue
-		}
-		if r.Header.Del(name); value != "" || strings.HasPrefix(name, "If-") {
-			r.Header.Add(name, value)
-		}
-	}
-	w := httptest.NewRecorder()
-	h.ServeHTTP(w, r)
-	return w
-}
-
-func rulesDoor(s *store) http.Handler {
-	return New(Config{Cluster: &cluster{}, Rules: s, Metrics: metrics})
-}
-
 func TestPutGetDelete(t *testing.T) {
-	s := &store{}
-	h := rulesDoor(s)
-	for _, path := range []string{"/v1/limits/free", "/v1/clients/cust_42"} {
-		s.done = nil
-		w := call(h, "PUT", path, `{"rules":[]}`)
-		if w.Code != 201 || w.Body.String() != `{"rules":[]}` || w.Header().Get("ETag") != `"1-n1"` || w.Header().Get("Content-Location") != path {
+	n := startNode(t)
+	h := n.handler(Config{})
+	for path, body := range map[string]string{"/v1/limits/free": `{"rules":[]}`, "/v1/clients/cust_42": `{"tier":"pro","rules":[]}`} {
+		w := call(h, "PUT", path, body)
+		first := w.Header().Get("ETag")
+		if w.Code != 201 || w.Body.String() != body || first == "" || w.Header().Get("Content-Location") != path {
 			t.Errorf("%s: %d %s %v", path, w.Code, w.Body, w.Header())
 		}
-		if w = call(h, "PUT", path, `{"rules":[1]}`, `If-Match: "1-n1"`); w.Code != 200 || w.Header().Get("ETag") != `"2-n1"` {
+		w = call(h, "PUT", path, body, "If-Match: "+first)
+		second := w.Header().Get("ETag")
+		if w.Code != 200 || second == "" || second == first {
 			t.Errorf("%s again: %d %v", path, w.Code, w.Header())
 		}
-		if got := s.done[1]; got.IfMatch != `"1-n1"` || got.IfNoneMatch != "" || got.Author != (Author{Address: "127.0.0.1:5555"}) {
-			t.Errorf("%+v", got)
+		if w = call(h, "PUT", path, body, "If-Match: "+first); w.Code != 412 {
+			t.Errorf("%s with the first tag: %d", path, w.Code)
+		}
+		if !strings.Contains(n.audit.String(), `by="unauthenticated caller at 127.0.0.1:5555"`) {
+			t.Errorf("the log is %s", &n.audit)
 		}
 		w = call(h, "GET", path, "")
-		if w.Code != 200 || w.Body.String() != `{"rules":[1]}` || w.Header().Get("ETag") != `"2-n1"` || w.Header().Get("Content-Type") != "application/json" {
+		if w.Code != 200 || w.Body.String() != body || w.Header().Get("ETag") != second || w.Header().Get("Content-Type") != "application/json" {
 			t.Errorf("%s: %d %s %v", path, w.Code, w.Body, w.Header())
 		}
-		if w = call(h, "HEAD", path, ""); w.Code != 200 || w.Body.Len() != 0 || w.Header().Get("Content-Length") != "13" {
+		if w = call(h, "HEAD", path, ""); w.Code != 200 || w.Body.Len() != 0 || w.Header().Get("Content-Length") != fmt.Sprint(len(body)) {
 			t.Errorf("HEAD %s: %d %q %v", path, w.Code, w.Body, w.Header())
 		}
-		if w = call(h, "DELETE", path, "", `If-Match: "2-n1"`); w.Code != 204 || w.Body.Len() != 0 || s.done[2].IfMatch != `"2-n1"` {
+		if w = call(h, "DELETE", path, "", "If-Match: "+first); w.Code != 412 {
+			t.Errorf("DELETE %s with the first tag: %d", path, w.Code)
+		}
+		if w = call(h, "DELETE", path, "", "If-Match: "+second); w.Code != 204 || w.Body.Len() != 0 {
 			t.Errorf("DELETE %s: %d %s", path, w.Code, w.Body)
 		}
-		if w = call(h, "GET", path, ""); w.Code != 404 || !strings.Contains(w.Body.String(), "there is no such") {
+		if w = call(h, "GET", path, ""); w.Code != 404 {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
 	}
@@ -130,13 +58,14 @@ func TestPutGetDelete(t *testing.T) {
 
 // An unchanged document is not sent again.
 func TestConditionalGet(t *testing.T) {
-	s := &store{now: map[Entity]Document{{Tier, "free"}: {Body: []byte(`{}`), ETag: `"2-n1"`}}}
-	for target, tag := range map[string]string{"/v1/limits": `"3-ab"`, "/v1/limits/free": `"2-n1"`} {
+	h := startNode(t).handler(Config{})
+	for _, target := range []string{"/v1/limits", "/v1/limits/pro"} {
+		tag := call(h, "GET", target, "").Header().Get("ETag")
 		for header, want := range map[string]int{
 			"If-None-Match: " + tag: 304, "If-None-Match: W/" + tag: 304, `If-None-Match: "x", ` + tag: 304, "If-None-Match: *": 304,
 			`If-None-Match: "x"`: 200, "If-Match: " + tag: 200, `If-Match: "x"`: 412,
 		} {
-			w := call(rulesDoor(s), "GET", target, "", header)
+			w := call(h, "GET", target, "", header)
 			if w.Code != want || w.Code != 200 && w.Body.Len() != 0 || w.Code != 412 && w.Header().Get("ETag") != tag {
 				t.Errorf("%s, %s: %d %s %v", target, header, w.Code, w.Body, w.Header())
 			}
@@ -144,23 +73,31 @@ func TestConditionalGet(t *testing.T) {
 	}
 }
 
-// Tiers and clients may have any name, whatever characters it has.
+// A path may name a tier or a client with any characters. Only the rules decide whether the name is valid.
 func TestEntitiesOfAllKinds(t *testing.T) {
+	n := startNode(t)
 	for _, name := range []string{"a/b", "a//b", "..", ".", "../limits", "a/", "/", "a%2Fb", "a b?c#d", "é\x00\r\n", "%", ""} {
-		for kind, path := range map[Kind]string{Tier: "/v1/limits/", Client: "/v1/clients/"} {
-			s := &store{}
-			w := call(rulesDoor(s), "PUT", path+url.PathEscape(name), "{}")
-			if w.Code != 201 || len(s.done) != 1 || s.done[0].Entity != (Entity{kind, name}) {
-				t.Errorf("%s%q: %d, %+v", path, name, w.Code, s.done)
+		for kind, body := range map[rules.EntityKind]string{rules.TierEntity: `{"rules":[]}`, rules.ClientEntity: `{"tier":"pro"}`} {
+			entity := rules.EntityName{Kind: kind, Name: name}
+			path := EntityPath(entity)
+			w := call(n.handler(Config{}), "PUT", path, body)
+			if _, invalid := rules.ParseEntityName(entity.String()); invalid != nil {
+				if w.Code != 400 {
+					t.Errorf("%s: %d", path, w.Code)
+				}
+				continue
 			}
-			if got := w.Header().Get("Content-Location"); got != path+url.PathEscape(name) && !strings.ContainsAny(name, "%") {
-				t.Errorf("%s%q: at %s", path, name, got)
+			if _, exists := n.Entity(entity); w.Code != 201 || !exists {
+				t.Errorf("%s: %d %s", path, w.Code, w.Body)
+			}
+			if got := w.Header().Get("Content-Location"); got != path && !strings.ContainsAny(name, "%") {
+				t.Errorf("%s: at %s", path, got)
 			}
 		}
 	}
 }
 
-// A request that the server refuses does not reach the rules.
+// A request that the server refuses does not reach the rules. Without a node, it would get status 503 there.
 func TestRefusedWrites(t *testing.T) {
 	for _, test := range []struct {
 		name, method, path, body string
@@ -192,13 +129,9 @@ func TestRefusedWrites(t *testing.T) {
 		{"preflight", "OPTIONS", "/v1/clients/a", "", []string{"Origin: http://evil.example", "Access-Control-Request-Method: PUT"}, 405, ""},
 		{"all at once", "PUT", "/v1/limits", "{}", nil, 405, "GET, HEAD"},
 	} {
-		s := &store{}
-		w := call(rulesDoor(s), test.method, test.path, test.body, test.headers...)
+		w := call(withoutNode(errJoining), test.method, test.path, test.body, test.headers...)
 		if w.Code != test.status || !strings.Contains(w.Body.String(), test.want) || w.Header().Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %d %s", test.name, w.Code, w.Body)
-		}
-		if len(s.done) != 0 {
-			t.Errorf("%s: done: %+v", test.name, s.done)
 		}
 		for name := range w.Header() {
 			if strings.HasPrefix(name, "Access-Control-") {
@@ -210,8 +143,7 @@ func TestRefusedWrites(t *testing.T) {
 
 // The size of a body without Content-Length is limited too.
 func TestEndlessBody(t *testing.T) {
-	s := &store{}
-	server := httptest.NewServer(rulesDoor(s))
+	server := httptest.NewServer(withoutNode(errJoining))
 	defer server.Close()
 	req, err := http.NewRequest("PUT", server.URL+"/v1/limits/a", io.LimitReader(spaces{}, 2*maxBody))
 	if err != nil {
@@ -223,8 +155,8 @@ func TestEndlessBody(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode != 413 || len(s.done) != 0 {
-		t.Errorf("%s, %+v", resp.Status, s.done)
+	if resp.StatusCode != 413 {
+		t.Error(resp.Status)
 	}
 }
 
@@ -233,32 +165,31 @@ type spaces struct{}
 func (spaces) Read(p []byte) (int, error) { return copy(p, strings.Repeat(" ", len(p))), nil }
 
 func TestRefusalOfTheRules(t *testing.T) {
-	s := &store{wrong: &Refusal{
+	var wrong error = &Refusal{
 		Problem: front.NewProblem(400, "rules[0].limit", "rules[0].limit: is -1"),
 		Errors:  []FieldError{{"rules[0].limit", "is -1", 1, 20}, {"", "is wrong", 2, 1}},
-	}}
-	w := call(rulesDoor(s), "PUT", "/v1/limits/a", "{}")
+	}
+	w := call(withoutNode(wrong), "PUT", "/v1/limits/a", "{}")
 	const want = `{"type":"about:blank","title":"Bad Request","status":400,"detail":"rules[0].limit: is -1","field":"rules[0].limit",` +
 		`"errors":[{"field":"rules[0].limit","detail":"is -1","line":1,"column":20},{"field":"","detail":"is wrong","line":2,"column":1}]}`
 	if w.Code != 400 || w.Body.String() != want {
 		t.Errorf("%d %s, want %s", w.Code, w.Body, want)
 	}
-	s.wrong = &Refusal{Problem: front.NewProblem(409, "tier", "clients are in it"), Clients: []string{"a"}}
-	if w = call(rulesDoor(s), "DELETE", "/v1/limits/a", ""); w.Code != 409 || !strings.HasSuffix(w.Body.String(), `"clients":["a"]}`) {
+	wrong = &Refusal{Problem: front.NewProblem(409, "tier", "clients are in it"), Clients: []string{"a"}}
+	if w = call(withoutNode(wrong), "DELETE", "/v1/limits/a", ""); w.Code != 409 || !strings.HasSuffix(w.Body.String(), `"clients":["a"]}`) {
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
-	s.wrong = errors.New("secret")
+	wrong = errors.New("secret")
 	for _, ask := range [][2]string{{"PUT", "/v1/limits/a"}, {"DELETE", "/v1/clients/a"}, {"GET", "/v1/limits"}} {
-		if w = call(rulesDoor(s), ask[0], ask[1], "{}"); w.Code != 500 || strings.Contains(w.Body.String(), "secret") {
+		if w = call(withoutNode(wrong), ask[0], ask[1], "{}"); w.Code != 500 || strings.Contains(w.Body.String(), "secret") {
 			t.Errorf("%v: %d %s", ask, w.Code, w.Body)
 		}
 	}
 }
 
-const token = "0123456789abcdef"
-
 func TestToken(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
+		running := startNode(t).Node
 		for _, test := range []struct {
 			headers []string
 			may     bool
@@ -276,27 +207,27 @@ func TestToken(t *testing.T) {
 			{[]string{"Host: admin.example"}, false},
 		} {
 			for _, private := range []bool{false, true} {
-				s := &store{now: map[Entity]Document{{Tier, "a"}: {Body: []byte(`{}`), ETag: `"1-a"`}}}
-				var log strings.Builder
-				h := New(Config{Cluster: &cluster{}, Rules: s, Metrics: metrics, Token: []byte(token), Private: private, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+				n := &testNode{Node: running}
+				log := &n.log
+				h := n.handler(Config{Token: []byte(token), Private: private})
 				for _, method := range []string{"PUT", "DELETE"} {
-					s.done = nil
-					w := call(h, method, "/v1/limits/a", "{}", test.headers...)
-					if (w.Code < 300) != test.may || (len(s.done) == 1) != test.may {
-						t.Errorf("%s %v: %d, %+v", method, test.headers, w.Code, s.done)
+					wrote := n.writes()
+					w := call(h, method, "/v1/limits/a", `{"rules":[]}`, test.headers...)
+					if (w.Code < 300) != test.may || wrote() != test.may {
+						t.Errorf("%s %v: %d, written %v", method, test.headers, w.Code, wrote())
 					}
 					if w.Code == 401 && !strings.HasPrefix(w.Header().Get("WWW-Authenticate"), `Bearer realm="`) {
 						t.Errorf("%v: %v", test.headers, w.Header())
 					}
-					if test.may && !s.done[0].Author.Token {
-						t.Errorf("%+v", s.done)
+					if test.may && !strings.Contains(n.audit.String(), "admin token from") {
+						t.Error(&n.audit)
 					}
 					if strings.Contains(log.String()+w.Body.String(), token[1:]) {
-						t.Errorf("the token is told: %s%s", &log, w.Body)
+						t.Errorf("the token is told: %s%s", log, w.Body)
 					}
 				}
 				if lines := strings.Count(log.String(), "address=127.0.0.1:5555"); !test.may && lines != 2 || test.may && lines != 0 {
-					t.Errorf("%v, private %v: %d lines in the log:\n%s", test.headers, private, lines, &log)
+					t.Errorf("%v, private %v: %d lines in the log:\n%s", test.headers, private, lines, log)
 				}
 			}
 		}
@@ -306,11 +237,11 @@ func TestToken(t *testing.T) {
 // A client without permission cannot make the log lines long.
 func TestRefusedWritesAreLoggedBriefly(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		var log strings.Builder
-		h := New(Config{Cluster: &cluster{}, Rules: &store{}, Metrics: metrics, Private: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		n := startNode(t)
+		h := n.handler(Config{Private: true})
 		long := strings.Repeat("X", 30_000)
 		call(h, long, "/v1/clients/"+long, "")
-		if got := log.String(); len(got) > 2000 || !strings.Contains(got, "a rule change was rejected") {
+		if got := n.log.String(); len(got) > 2000 || !strings.Contains(got, "a rule change was rejected") {
 			t.Errorf("%d bytes: %.500s", len(got), got)
 		}
 	})
@@ -318,6 +249,7 @@ func TestRefusedWritesAreLoggedBriefly(t *testing.T) {
 
 // On a loopback address only writes need the token; elsewhere everything but the metrics does.
 func TestPrivate(t *testing.T) {
+	n := startNode(t)
 	for _, test := range []struct {
 		cfg           Config
 		path, token   string
@@ -337,26 +269,25 @@ func TestPrivate(t *testing.T) {
 		{Config{Private: true}, "/v1/members", "", 401, true}, // without a configured token, nobody may read
 		{Config{Private: true}, "/v1/members", token, 401, true},
 	} {
-		test.cfg.Cluster, test.cfg.Rules, test.cfg.Metrics = &cluster{}, &store{}, metrics
 		header := "X: y"
 		if test.token != "" {
 			header = "Authorization: Bearer " + test.token
 		}
-		w := call(New(test.cfg), "GET", test.path, "", header)
+		w := call(n.handler(test.cfg), "GET", test.path, "", header)
 		if w.Code != test.status || (w.Header().Get("WWW-Authenticate") != "") != test.authenticates {
 			t.Errorf("%+v: %d %v", test, w.Code, w.Header())
 		}
 	}
-	s := &store{}
-	if w := call(New(Config{Rules: s, Metrics: metrics, Private: true}), "PUT", "/v1/limits/a", "{}"); w.Code != 401 || len(s.done) > 0 {
-		t.Errorf("%d %+v", w.Code, s.done)
+	wrote := n.writes()
+	if w := call(n.handler(Config{Private: true}), "PUT", "/v1/limits/a", `{"rules":[]}`); w.Code != 401 || wrote() {
+		t.Errorf("%d, written %v", w.Code, wrote())
 	}
 }
 
 // Without a token, only requests whose Host is an address of this machine are answered, whatever
 // their path. That prevents DNS rebinding.
 func TestHostsWithoutAToken(t *testing.T) {
-	h := rulesDoor(&store{})
+	h := startNode(t).handler(Config{})
 	for host, want := range map[string]int{
 		"127.0.0.1:7704": 200, "127.0.0.1": 200, "127.9.9.9:1": 200, "[::1]:7704": 200, "[::1]": 200, "[::ffff:127.0.0.1]:7704": 200,
 		"localhost:7704": 200, "LOCALHOST": 200, "10.0.0.1:7704": 403, "0.0.0.0:7704": 403, "[fe80::1]:7704": 403,
@@ -389,7 +320,7 @@ func TestTheListenersOwnAddress(t *testing.T) {
 		r := httptest.NewRequest("GET", "http://"+test.host+"/metrics", nil)
 		at := net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(test.at), 7704))
 		w := httptest.NewRecorder()
-		rulesDoor(&store{}).ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, at)))
+		withoutNode(errJoining).ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), http.LocalAddrContextKey, at)))
 		if w.Code != test.status {
 			t.Errorf("%+v: %d %s", test, w.Code, w.Body)
 		}
@@ -412,7 +343,7 @@ func TestHostsWithAToken(t *testing.T) {
 		{true, "/v1/members", "", 401},
 		{true, "/metrics", "", 200},
 	} {
-		h := New(Config{Cluster: &cluster{}, Rules: &store{}, Metrics: metrics, Token: []byte(token), Private: test.private})
+		h := startNode(t).handler(Config{Token: []byte(token), Private: test.private})
 		headers := []string{"Host: admin.example:7704"}
 		if test.headers != "" {
 			headers = append(headers, test.headers)

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/ringlimit/ringlimit/internal/front/access"
 )
 
@@ -63,7 +61,7 @@ func findSession(tokens []access.AdminToken, shown string, now time.Time) (acces
 	return access.AdminToken{}, "", false
 }
 
-func (s *server) session(w http.ResponseWriter, r *http.Request) {
+func (s *server) session(w http.ResponseWriter, r *http.Request) error {
 	c := s.guard.identify(r)
 	response := sessionResponse{Name: c.Name, Role: c.role, SignedIn: c.Token}
 	response.FullToken = c.role.Includes(access.RoleSupport) && c.tokenRole == access.RoleFull
@@ -73,21 +71,13 @@ func (s *server) session(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case isRead(r):
 	case r.Method != http.MethodPost:
-		refuseMethod(w, "GET, HEAD, POST")
-		return
+		return wrongMethod("GET, HEAD, POST")
 	case !c.Token:
-		refuse(w, unauthorized(r))
-		return
+		return unauthorized(r)
 	default:
 		response.addSessions([]byte(tokenOf(r)), time.Now())
 	}
-	body, err := json.Marshal(response)
-	if err != nil {
-		refuse(w, err)
-		return
-	}
-	w.Header().Set("Cache-Control", "no-store")
-	writeJSON(w, body)
+	return writePrivate(w, response)
 }
 
 func (r *sessionResponse) addSessions(secret []byte, now time.Time) {

@@ -1,26 +1,23 @@
 package admin
 
 import (
-	"context"
 	"encoding/json"
-	"net/http"
 	"net/http/httptest"
 	"testing"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
 func TestSessionReadsTheStatusAlone(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		tokens := [][]byte{[]byte("the first token"), []byte("the second token")}
-		h := New(Config{
-			Rules:   &store{},
-			Metrics: http.NotFoundHandler(), Private: true, Tokens: func() [][]byte { return tokens },
-			Status: func(context.Context) (status.Cluster, error) { return status.Cluster{}, nil },
-		})
+		tokens := []access.AdminToken{
+			{Secret: []byte("the first token"), Role: access.RoleFull},
+			{Secret: []byte("the second token"), Role: access.RoleFull},
+		}
+		n := startNode(t)
+		h := n.handler(Config{Private: true, NamedTokens: func() []access.AdminToken { return tokens }})
 		expect := func(code int, method, path, token string) (session string) {
 			t.Helper()
 			r, w := httptest.NewRequest(method, path, nil), httptest.NewRecorder()
@@ -49,6 +46,7 @@ func TestSessionReadsTheStatusAlone(t *testing.T) {
 		tokens = tokens[:1]
 		expect(401, "GET", "/v1/status", second)
 		expect(200, "GET", "/v1/status", first)
+		_ = n.Leave(t.Context()) // it would be busy for the whole week
 		time.Sleep(sessionTime)
 		expect(401, "GET", "/v1/status", first)
 	})
@@ -57,10 +55,10 @@ func TestSessionReadsTheStatusAlone(t *testing.T) {
 func TestSupportSessionEndsWithItsTimeOrItsRole(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		tokens := []access.AdminToken{{Secret: []byte(token), Role: access.RoleFull, Name: "fay"}}
-		cfg := withRoles(&store{})
+		cfg := withRoles()
 		cfg.Private = true
 		cfg.NamedTokens = func() []access.AdminToken { return tokens }
-		h := New(cfg)
+		h := new(testNode).handler(cfg)
 		ask := func(method, shown string) (response sessionResponse) {
 			w := call(h, method, sessionPath, "", "Authorization: Bearer "+shown)
 			_ = json.Unmarshal(w.Body.Bytes(), &response)

@@ -19,14 +19,13 @@ func TestASidecarIsNotALocalCaller(t *testing.T) {
 		{"127.0.0.6:1", "", Config{Token: []byte(token)}, http.StatusForbidden},
 		{"127.0.0.6:1", token, Config{Token: []byte(token)}, http.StatusOK},
 	} {
-		test.cfg.Cluster, test.cfg.Rules, test.cfg.Metrics = &cluster{}, &store{}, metrics
 		r := httptest.NewRequest("GET", "http://localhost:7704/v1/members", nil)
 		r.RemoteAddr = test.from
 		if test.token != "" {
 			r.Header.Set("Authorization", "Bearer "+test.token)
 		}
 		w := httptest.NewRecorder()
-		New(test.cfg).ServeHTTP(w, r)
+		startNode(t).handler(test.cfg).ServeHTTP(w, r)
 		if w.Code != test.status {
 			t.Errorf("from %s with token %q: %d %s", test.from, test.token, w.Code, w.Body)
 		}

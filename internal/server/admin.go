@@ -9,8 +9,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 )
 
 // newRegistry returns a registry with the metrics of the process. It is not the default registry, because a process
@@ -27,7 +25,11 @@ func newRegistry() *prometheus.Registry {
 
 func (s *Server) adminHandler() http.Handler {
 	cfg := admin.Config{
+		Editor:         s.editor,
+		Identity:       s.identity,
+		Checker:        s.node,
 		Metrics:        promhttp.HandlerFor(prometheus.Gatherers{s.registry, s.metrics}, promhttp.HandlerOpts{Registry: s.registry}),
+		MaxRetryWait:   s.settings.MaxRetryWait,
 		Names:          s.settings.AdminNames,
 		Private:        s.settings.AdminRequireToken || !address.Loopback(s.settings.Admin),
 		IgnorePathCase: s.settings.IgnorePathCase,
@@ -35,6 +37,5 @@ func (s *Server) adminHandler() http.Handler {
 	if s.settings.AdminTokenFile != "" {
 		cfg.NamedTokens = s.inputs.Credentials.AdminTokens
 	}
-	admin.ServeChecks(&cfg, s.node, httpapi.Config{Identity: (*gate.Identity)(s.identity), Logger: s.log, MaxRetryWait: s.settings.MaxRetryWait})
-	return admin.Handler(cfg, s.editor, s.identity)
+	return admin.Handler(cfg)
 }

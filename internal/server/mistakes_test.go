@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	liverules "github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -149,7 +150,7 @@ func TestMistakesOnPlainPorts(t *testing.T) {
 
 	// So far, no rule has needed the route that the gateway leaves out.
 	login := `{"rules":[{"name":"login","route_pattern":"/login","algorithm":"token_bucket","limit":5,"window":"1h"}]}`
-	if _, err := m.node.PutLimits("default", []byte(login), liverules.Precondition{}); err != nil {
+	if _, err := m.node.PutEntity(rules.EntityName{Kind: rules.TierEntity, Name: "default"}, []byte(login), liverules.Precondition{}); err != nil {
 		t.Fatal(err)
 	}
 	m.send(m.HTTP, nil, strings.Replace(forwarded, "Host:", "X-API-Key: a\r\nHost:", 1))

@@ -67,7 +67,7 @@ func (e *InListError) Error() string {
 
 // Unblock deletes an entry of blocked. With liftFile, it also lifts the rule file's entry.
 func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) (Response, error) {
-	path := EntityPath(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
+	path := admin.EntityPath(rules.EntityName{Kind: rules.BlockedEntity, Name: e.Name()})
 	response, err := c.Send(ctx, Request{Method: http.MethodDelete, Path: path})
 	mayRemain := IsNotFound(err) || liftFile && response.RuleFileUntil != ""
 	if !mayRemain {
@@ -167,7 +167,7 @@ func (c *Client) UnhashLists(ctx context.Context, set, file *rules.Set) (*rules.
 // unhashEntry asks whether the node stores an entry like e under a hash. If so, it adds the changes to bodies
 // that replace the hash with the key.
 func (c *Client) unhashEntry(ctx context.Context, bodies map[rules.EntityName][]byte, kind rules.EntityKind, e rules.ListEntry) error {
-	body, err := c.Get(ctx, EntityPath(rules.EntityName{Kind: kind, Name: e.Name()}))
+	body, err := c.Get(ctx, admin.EntityPath(rules.EntityName{Kind: kind, Name: e.Name()}))
 	if IsNotFound(err) {
 		return nil
 	}

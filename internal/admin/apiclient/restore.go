@@ -128,7 +128,7 @@ func (c *Client) putAll(ctx context.Context, file *rules.Set, names []rules.Enti
 }
 
 func (c *Client) putEntity(ctx context.Context, file *rules.Set, name rules.EntityName) error {
-	put := Request{Method: http.MethodPut, Path: EntityPath(name), Body: RequestBody(file, name)}
+	put := Request{Method: http.MethodPut, Path: admin.EntityPath(name), Body: RequestBody(file, name)}
 	if name.Kind == rules.BlockedEntity {
 		entry, _ := file.ListEntry(name)
 		if err := c.protectLongerBlock(ctx, &put, entry); err != nil {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/hiding"
@@ -93,7 +94,7 @@ func (c *Client) unhashClients(ctx context.Context, set, file *rules.Set) (*rule
 		if _, exists := set.Entity(name); name.Kind != rules.ClientEntity || exists && !isSecret {
 			continue
 		}
-		found, err := c.exchange(ctx, Request{Method: http.MethodGet, Path: EntityPath(name)})
+		found, err := c.exchange(ctx, Request{Method: http.MethodGet, Path: admin.EntityPath(name)})
 		if refused, ok := errors.AsType[*Error](err); ok && refused.Status == http.StatusNotFound || err == nil && found.Location == "" {
 			continue
 		}
@@ -189,7 +190,7 @@ func (c *Client) fetch(ctx context.Context, n rules.EntityName, bodies map[rules
 	if n.Name == "" {
 		return named, nil
 	}
-	body, err := c.Get(ctx, EntityPath(n))
+	body, err := c.Get(ctx, admin.EntityPath(n))
 	if IsNotFound(err) {
 		return named, nil
 	}
@@ -199,23 +200,4 @@ func (c *Client) fetch(ctx context.Context, n rules.EntityName, bodies map[rules
 	bodies[n] = body
 	err = c.Decode(body, &named)
 	return named, err
-}
-
-// EntityPath returns the path of an entity in the admin API.
-func EntityPath(n rules.EntityName) string {
-	switch n.Kind {
-	case rules.BlockedEntity, rules.ExemptEntity:
-		return "/v1/" + string(n.Kind) + "/" + url.PathEscape(n.Name)
-	case rules.RaiseEntity:
-		return "/v1/raises/" + url.PathEscape(n.Name)
-	case rules.RegionsEntity:
-		return "/v1/regions"
-	case rules.DomainEntity:
-		return "/v1/domains/" + url.PathEscape(n.Name)
-	case rules.AccountEntity:
-		return "/v1/accounts/" + url.PathEscape(n.Name)
-	case rules.ClientEntity:
-		return "/v1/clients/" + url.PathEscape(n.Name)
-	}
-	return "/v1/limits/" + url.PathEscape(n.Name)
 }

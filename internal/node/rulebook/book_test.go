@@ -107,41 +107,20 @@ func hashing() Options {
 	return Options{Namer: rules.NewNamer(rules.HashedNames, [16]byte{1})}
 }
 
-// entity has the three methods of a Book for one kind of entity, and a valid body.
-type entity struct {
-	body   string
-	get    func() ([]byte, string, bool)
-	put    func([]byte, live.Precondition) (Written, error)
-	delete func(live.Precondition) (Written, error)
-}
-
-func entityNamed[Name any](name Name, body string,
-	get func(Name) ([]byte, string, bool),
-	put func(Name, []byte, live.Precondition) (Written, error),
-	del func(Name, live.Precondition) (Written, error),
-) entity {
-	return entity{
-		body:   body,
-		get:    func() ([]byte, string, bool) { return get(name) },
-		put:    func(body []byte, p live.Precondition) (Written, error) { return put(name, body, p) },
-		delete: func(p live.Precondition) (Written, error) { return del(name, p) },
-	}
-}
-
 func blockedClient(id string) rules.EntityName {
 	return rules.EntityName{Kind: rules.BlockedEntity, Name: "client=" + id}
 }
 
-// entitiesOf returns one entity of each kind. The Book does not have them yet.
-func entitiesOf(b *Book) map[string]entity {
-	return map[string]entity{
-		"tier":       entityNamed("pro", `{"rules":[]}`, b.Limits, b.PutLimits, b.DeleteLimits),
-		"client":     entityNamed("alice", `{"tier":"free"}`, b.Client, b.PutClient, b.DeleteClient),
-		"account":    entityNamed("acme", `{"tier":"free"}`, b.Account, b.PutAccount, b.DeleteAccount),
-		"domain":     entityNamed("edge", `{"descriptors":[{"key":"path"}]}`, b.Domain, b.PutDomain, b.DeleteDomain),
-		"list entry": entityNamed(blockedClient("eve"), `{}`, b.ListEntry, b.PutListEntry, b.DeleteListEntry),
-		"regions":    {regionsJSON("eu"), b.Regions, b.PutRegions, b.DeleteRegions},
-	}
+var tierPro = rules.EntityName{Kind: rules.TierEntity, Name: "pro"}
+
+// oneOfEachKind has valid bodies of entities that the Book does not have yet.
+var oneOfEachKind = map[rules.EntityName]string{
+	tierPro: `{"rules":[]}`,
+	{Kind: rules.ClientEntity, Name: "alice"}:           `{"tier":"free"}`,
+	{Kind: rules.AccountEntity, Name: "acme"}:           `{"tier":"free"}`,
+	{Kind: rules.DomainEntity, Name: "edge"}:            `{"descriptors":[{"key":"path"}]}`,
+	blockedClient("eve"):                                `{}`,
+	{Kind: rules.RegionsEntity, Name: rules.RegionList}: regionsJSON("eu"),
 }
 
 func regionsJSON(name string) string {
@@ -150,27 +129,27 @@ func regionsJSON(name string) string {
 
 func TestEachKindIsWrittenReadAndDeleted(t *testing.T) {
 	withBook(t, freeTier, Options{}, func(t *testing.T, f *fixture) {
-		for kind, e := range entitiesOf(f.Book) {
+		for name, body := range oneOfEachKind {
 			f.counts = changeCounts{}
-			written, err := e.put([]byte(e.body), live.Precondition{IfNoneMatch: "*"})
+			written, err := f.PutEntity(name, []byte(body), live.Precondition{IfNoneMatch: "*"})
 			if err != nil || written.Was != nil {
-				t.Errorf("%s: put returned %+v, %v", kind, written, err)
+				t.Errorf("%s: put returned %+v, %v", name, written, err)
 				continue
 			}
-			if body, etag, ok := e.get(); !ok || !bytes.Equal(body, written.Is) || etag != written.ETag {
-				t.Errorf("%s: got %s with the ETag %s, want %s with %s", kind, body, etag, written.Is, written.ETag)
+			if doc, ok := f.Entity(name); !ok || !bytes.Equal(doc.Body, written.Is) || doc.ETag != written.ETag {
+				t.Errorf("%s: got %s with the ETag %s, want %s with %s", name, doc.Body, doc.ETag, written.Is, written.ETag)
 			}
-			if _, err := e.delete(live.Precondition{IfMatch: `"other"`}); !errors.Is(err, live.ErrPrecondition) {
-				t.Errorf("%s: deleting with another ETag returned %v", kind, err)
+			if _, err := f.DeleteEntity(name, live.Precondition{IfMatch: `"other"`}); !errors.Is(err, live.ErrPrecondition) {
+				t.Errorf("%s: deleting with another ETag returned %v", name, err)
 			}
-			if deleted, err := e.delete(live.Precondition{IfMatch: written.ETag}); err != nil || !bytes.Equal(deleted.Was, written.Is) {
-				t.Errorf("%s: delete returned %+v, %v", kind, deleted, err)
+			if deleted, err := f.DeleteEntity(name, live.Precondition{IfMatch: written.ETag}); err != nil || !bytes.Equal(deleted.Was, written.Is) {
+				t.Errorf("%s: delete returned %+v, %v", name, deleted, err)
 			}
-			if body, _, ok := e.get(); ok {
-				t.Errorf("%s: %s is still there", kind, body)
+			if doc, ok := f.Entity(name); ok {
+				t.Errorf("%s: %s is still there", name, doc.Body)
 			}
 			if want := (changeCounts{made: 2, refused: 1}); f.counts != want {
-				t.Errorf("%s: the metrics have %+v, want %+v", kind, f.counts, want)
+				t.Errorf("%s: the metrics have %+v, want %+v", name, f.counts, want)
 			}
 		}
 	})
@@ -179,13 +158,13 @@ func TestEachKindIsWrittenReadAndDeleted(t *testing.T) {
 func TestDryRunChangesAndCountsNothing(t *testing.T) {
 	withBook(t, freeTier, Options{}, func(t *testing.T, f *fixture) {
 		before := f.RulesETag()
-		for kind, e := range entitiesOf(f.Book) {
+		for name, body := range oneOfEachKind {
 			for _, p := range []live.Precondition{{DryRun: true}, {DryRun: true, IfNoneMatch: "*"}} {
-				if written, err := e.put([]byte(e.body), p); err != nil || written.Is == nil {
-					t.Errorf("%s: put returned %+v, %v", kind, written, err)
+				if written, err := f.PutEntity(name, []byte(body), p); err != nil || written.Is == nil {
+					t.Errorf("%s: put returned %+v, %v", name, written, err)
 				}
-				if _, err := e.put([]byte(`{"unknown":1}`), p); err == nil {
-					t.Errorf("%s: an invalid body was accepted", kind)
+				if _, err := f.PutEntity(name, []byte(`{"unknown":1}`), p); err == nil {
+					t.Errorf("%s: an invalid body was accepted", name)
 				}
 			}
 		}
@@ -200,9 +179,9 @@ func TestStoppedNodeRefusesChanges(t *testing.T) {
 		before := f.RulesETag()
 		f.life.Stop(t.Context())
 		errs := map[string]error{}
-		for kind, e := range entitiesOf(f.Book) {
-			_, errs["put "+kind] = e.put([]byte(e.body), live.Precondition{})
-			_, errs["delete "+kind] = e.delete(live.Precondition{})
+		for name, body := range oneOfEachKind {
+			_, errs["put "+name.String()] = f.PutEntity(name, []byte(body), live.Precondition{})
+			_, errs["delete "+name.String()] = f.DeleteEntity(name, live.Precondition{})
 		}
 		_, errs["configure"] = f.ConfigureRules(parse(t, "tiers: {pro: []}"))
 		_, errs["block"] = f.ChangeBlocks("", []byte(`{"add":["192.0.2.1"]}`), nil)
@@ -220,7 +199,7 @@ func TestStoppedNodeRefusesChanges(t *testing.T) {
 func TestUnconfirmedChangeIsReportedAndLogged(t *testing.T) {
 	withBook(t, freeTier, Options{}, func(t *testing.T, f *fixture) {
 		f.peers.others = []membership.Member{{ID: "b"}}
-		written, err := f.PutLimits("pro", []byte(`{"rules":[]}`), live.Precondition{})
+		written, err := f.PutEntity(tierPro, []byte(`{"rules":[]}`), live.Precondition{})
 		if err != nil || !written.Unconfirmed || fmt.Sprint(written.UnreachedNodes) != "[b]" {
 			t.Errorf("got %+v, %v", written, err)
 		}

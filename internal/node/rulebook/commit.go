@@ -67,10 +67,6 @@ func (b *Book) put(name rules.EntityName, body []byte, p live.Precondition) (Wri
 	return b.write(p, func() (Written, error) { return b.putHere(name, body, p) })
 }
 
-func (b *Book) delete(name rules.EntityName, p live.Precondition) (Written, error) {
-	return b.write(p, func() (Written, error) { return b.deleteHere(name, p) })
-}
-
 func (b *Book) putHere(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	was, is, err := b.rules.Put(name, body, p)
 	if err != nil {

@@ -7,18 +7,14 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// ListEntry returns an entry of blocked or exempt, and its entity tag. It returns false if there is no such
-// entry. The name's Kind is [rules.BlockedEntity] or [rules.ExemptEntity]; [rules.ListEntry] describes its Name.
+// ListEntry is [Book.Entity] for an entry of blocked or exempt, in the form that lookups take.
 func (b *Book) ListEntry(name rules.EntityName) (body []byte, etag string, ok bool) {
-	stored, err := b.Rules().FindListEntry(name)
-	if err != nil {
-		return nil, "", false
-	}
-	return b.rules.Entity(stored)
+	doc, ok := b.Entity(name)
+	return doc.Body, doc.ETag, ok
 }
 
 // Bans returns the active bans of an entry of blocked: the one that was made by hand, one for each published list that
-// has the entry, and that of the configured rules. See [Book.ListEntry] for the name.
+// has the entry, and that of the configured rules. [rules.ListEntry] describes the names.
 func (b *Book) Bans(name rules.EntityName) []rules.Ban {
 	stored, err := b.Rules().FindListEntry(name)
 	if err != nil {
@@ -31,7 +27,7 @@ func (b *Book) Bans(name rules.EntityName) []rules.Ban {
 func (b *Book) BlockedFor(reason string) []json.RawMessage { return b.rules.Store().BlockedFor(reason) }
 
 // PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
-// secret. See [Book.ListEntry] for the name, and [Book.PutLimits] for when the change takes effect.
+// secret. [rules.ListEntry] describes the names.
 func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	entry, err := b.Rules().PlaceListEntry(name, body)
 	if err == nil && entry.Expired(b.now()) { // it would silently end an active entry

@@ -21,6 +21,16 @@ func (b *Book) Raise(name string) (status.Raise, bool) {
 	return b.storedRaise(stored)
 }
 
+func (b *Book) raiseDocument(name string) (Document, bool) {
+	r, exists := b.Raise(name)
+	stored := rules.Raise{
+		Client: r.Client, Account: r.Account, IP: r.IP, Everyone: r.Everyone, Rule: r.Rule,
+		Limit: r.Limit, Burst: r.Burst, Until: r.Until, Reason: r.Reason, Author: r.Author,
+	}
+	_, body := stored.Entity()
+	return Document{Body: body, ETag: r.ETag, Name: r.Entry}, exists
+}
+
 // Raises returns the raises that have not ended, sorted by name; see [rules.Raise].
 func (b *Book) Raises() []status.Raise {
 	all := []status.Raise{}
@@ -47,7 +57,7 @@ func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
 
 // PutRaise gives a customer a higher limit for a while, and replaces the customer's earlier raise of that rule. A name
 // such as "everyone&rule=login" raises a limit in code for everyone. The body has the fields limit and until, and
-// may have burst and reason. See [Book.Raise] for the name, and [Book.PutLimits] for when the change takes effect.
+// may have burst and reason.
 func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
 		raise, err := b.Rules().PlaceRaise(name, body)
@@ -83,8 +93,8 @@ func raiseError(field, text string) error {
 	return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: field, Text: text}}}
 }
 
-// DeleteRaise ends a raise; see [Book.PutRaise]. The customer's usage stays.
-func (b *Book) DeleteRaise(name string, p live.Precondition) (Written, error) {
+// deleteRaise ends a raise; see [Book.PutRaise]. The customer's usage stays.
+func (b *Book) deleteRaise(name string, p live.Precondition) (Written, error) {
 	return b.write(p, func() (Written, error) {
 		named, err := b.Rules().FindRaise(name)
 		if err != nil {

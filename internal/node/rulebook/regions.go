@@ -7,9 +7,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/live"
 )
 
-// Regions is the list of regions as it was written, and its entity tag; false when there is none.
-func (b *Book) Regions() (body []byte, etag string, ok bool) { return b.rules.Entity(regionList()) }
-
 // PutRegions replaces the list of regions.
 func (b *Book) PutRegions(body []byte, p live.Precondition) (Written, error) {
 	if set, err := new(rules.Set).With(map[rules.EntityName][]byte{regionList(): body}); err == nil {
@@ -31,10 +28,6 @@ func (b *Book) CheckRegion(set *rules.Set) error {
 		File: regionList().String(), Line: 1, Column: 1, Field: own, Text: "is missing, but it is this cluster's region; to retire the region, set weight: 0",
 	}}}
 }
-
-// DeleteRegions deletes the list of regions; see [Book.PutLimits]. The cluster keeps enforcing only
-// its share of global limits.
-func (b *Book) DeleteRegions(p live.Precondition) (Written, error) { return b.delete(regionList(), p) }
 
 func regionList() rules.EntityName {
 	return rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}
