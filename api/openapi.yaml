@@ -20,8 +20,9 @@ info:
     - Every `GET` operation also accepts `HEAD`. Operations marked `x-any-method` accept all methods.
     - An unknown path gets status 404. An unsupported method gets status 405 and an `Allow` header. Both responses
       have a `Problem` body. Request headers over 256 KiB get status 431.
-    - Every response of the admin API has the headers `Ringlimit-Ipv6-Prefix` and `X-Content-Type-Options`. It also has
-      `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under `components.headers`.
+    - Every response of the admin API has the headers `Ringlimit-Admin-Level`, `Ringlimit-Ipv6-Prefix` and
+      `X-Content-Type-Options`. It also has `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under
+      `components.headers`.
     - Tokens are required only if the node is configured with them. A node can also accept TLS client certificates.
       See docs/reference/security.md.
 
@@ -1749,6 +1750,69 @@ paths:
         '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/apply:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: applyRules
+      tags: [Rules]
+      summary: Write all items of a rule file, or none
+      description: |
+        Writes the items that differ from the active rules, in one change. It deletes nothing, shortens no ban, and skips
+        expired entries. If the node refuses an item, nothing changes. The token needs the role `full`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: What was written.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Applied'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+
+  /v1/dry-run/apply:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: tryRules
+      tags: [Rules]
+      summary: Try a rule file without changing anything
+      description: Makes all the checks of `POST /v1/apply`. The token needs only the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: What would be written.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Applied'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+
   /v1/dry-run/{resource}:
     description: A dry run takes the headers and the body of the real change, needs the same role, and gets the same errors.
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
@@ -2566,6 +2630,9 @@ components:
     Content-Location:
       description: The path of the resource in the body.
       schema: {type: string}
+    Ringlimit-Admin-Level:
+      description: A number that grows with each release that adds routes to the admin API. Version 0.9.0 does not send it.
+      schema: {type: integer, minimum: 1}
     Ringlimit-Ipv6-Prefix:
       description: How many leading bits of an IPv6 address identify a client on this node.
       schema: {type: integer, minimum: 1, maximum: 128}
@@ -2767,7 +2834,7 @@ components:
       description: >-
         The body is too large. The HTTP API accepts 64 KiB, but 256 KiB for `/v1/renew` and 4 MiB for `/v1/checks`,
         `/v1/reserves`, `/v1/settles` and `/v1/acquire`.
-        The admin API accepts 1 MiB, but 12 MiB for a domain.
+        The admin API accepts 1 MiB, but 12 MiB for a domain. A rule file may have 64 MiB, or 256 MiB with the role `full`.
       headers:
         Cache-Control: {$ref: '#/components/headers/Cache-Control'}
       content:
@@ -3978,6 +4045,26 @@ components:
         regions: {$ref: '#/components/schemas/Regions'}
         blocked: {$ref: '#/components/schemas/List'}
         exempt: {$ref: '#/components/schemas/List'}
+
+    RuleFile:
+      description: >-
+        A rule file in JSON; see docs/reference/rules.md. The response to `GET /v1/limits` is one. It may have a key
+        where the cluster has that key's hash.
+      type: object
+      example: {tiers: {free: [{name: global, algorithm: token_bucket, limit: 500, window: 60s}]}, clients: {alice: {tier: free}}}
+
+    Applied:
+      description: The result of applying a rule file. It names keys as the file does, except those that the file calls secret.
+      type: object
+      required: [written, unchanged, skipped, kept]
+      properties:
+        written: {description: 'The items that differ, such as `tier/free`.', type: array, items: {type: string}}
+        unchanged: {description: How many items the cluster already had., type: integer}
+        skipped: {description: 'How many list entries have expired, or would shorten a ban.', type: integer}
+        kept: {description: How many active items the file lacks., type: integer}
+        dry_run: {description: Nothing was changed., type: boolean}
+        effects: {description: How the limits of customers change., type: array, items: {type: string}}
+        warnings: {description: Consequences that may be unintended., type: array, items: {type: string}}
 
     List:
       description: The entries of the list `blocked` or `exempt`. It may include entries that have ended.

@@ -169,7 +169,7 @@ func hasParameter(route *routers.Route, in, name string) bool {
 // These response headers are not listed for each operation.
 var (
 	transportHeaders = []string{"Connection", "Content-Length", "Content-Type", "Date", "Vary"}
-	adminHeaders     = []string{"Ringlimit-Ipv6-Prefix", "Ringlimit-Ignore-Path-Case", "X-Content-Type-Options"}
+	adminHeaders     = []string{"Ringlimit-Admin-Level", "Ringlimit-Ipv6-Prefix", "Ringlimit-Ignore-Path-Case", "X-Content-Type-Options"}
 )
 
 func validateResponse(input *openapi3filter.RequestValidationInput, on port, resp response) error {

@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -146,6 +147,7 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 	doc := loadDescription(t)
 	for name, value := range map[string]any{
 		"AdminProblem":        adminapi.Refusal{},
+		"Applied":             rulebook.Applied{},
 		"Begun":               adminapi.Begun{},
 		"Restored":            adminapi.RestoreReport{},
 		"Change":              status.Change{},

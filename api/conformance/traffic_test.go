@@ -32,6 +32,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	c.gateways(n)
 	c.ruleChanges(n)
 	c.patchesAndDryRuns(n)
+	c.ruleFiles(n)
 	c.cluster(n)
 	c.diagnostics(n)
 	c.withoutRoomForHolds()
@@ -272,6 +273,12 @@ func (c *checker) conditionalReads(n *node, path string) {
 	c.expect(n, 416, get.with("Range", "bytes=1000000-"))
 }
 
+func (c *checker) ruleFiles(n *node) {
+	const file = `{"tiers":{"from-a-file":[]},"clients":{"frank":{"tier":"from-a-file"}}}`
+	c.expectText(n, 200, admin("POST", "/v1/dry-run/apply", file), `"dry_run":true`, `"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/apply", file), `"client/frank"`)
+}
+
 func (c *checker) cluster(n *node) {
 	c.expect(n, 200, api("GET", "/livez", ""))
 	c.expect(n, 200, api("GET", "/readyz", ""))
@@ -407,6 +414,8 @@ func maxBodyBytes(r request) int {
 	switch {
 	case strings.HasPrefix(r.path, "/v1/domains/"), r.path == "/v1/blocked":
 		return 12 << 20
+	case slices.Contains([]string{"/v1/apply", "/v1/dry-run/apply"}, r.path):
+		return 256 << 20
 	case r.port == adminPort:
 		return 1 << 20
 	case slices.Contains([]string{"/v1/checks", "/v1/reserves", "/v1/settles", "/v1/acquire"}, r.path):
@@ -485,7 +494,7 @@ func notProvoked(o outcome) bool {
 	case 409: // this needs other callers that keep changing the account
 		return o.operationID == "patchAccount"
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "tryRules", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }

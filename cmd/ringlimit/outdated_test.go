@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -56,5 +58,28 @@ func TestTheCommandsOfAnUpgradeAcceptAnOutdatedNode(t *testing.T) {
 		if code, stderr := runAt(t, line, node); code != exitOK {
 			t.Errorf("%s: exit code %d, %s", line, code, stderr)
 		}
+	}
+}
+
+// A server of 0.9.0 checks the role before it looks for the route.
+func TestANewRouteSaysToUpgradeWhateverTheRole(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "rules.yaml")
+	if err := os.WriteFile(file, []byte("tiers: {default: []}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Ringlimit-Ipv6-Prefix", "64")
+			http.Error(w, `{"detail":"refused"}`, status)
+		}))
+		for _, line := range []string{
+			"rules put --all " + file, "rules put --all --dry-run " + file,
+		} {
+			code, stderr := runAt(t, line+" --admin", node.URL)
+			if code != exitError || !strings.Contains(stderr, "upgrade the nodes") {
+				t.Errorf("%s after status %d: exit code %d, %s", line, status, code, stderr)
+			}
+		}
+		node.Close()
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -42,8 +43,8 @@ list entry, use "ringlimit rules delete". To change only some fields of a client
 use "ringlimit rules set".
 
 With --all, the command uploads everything in a rule file, such as a backup from
-"ringlimit rules get". It deletes nothing, shortens no ban, and skips expired entries. It
-writes one item at a time, so if the node refuses an item, the other changes remain.`,
+"ringlimit rules get". It deletes nothing, shortens no ban, and skips expired entries. If
+the node refuses any item, nothing changes.`,
 		Example: `  ringlimit rules put free rules.yaml
   ringlimit rules put free rule.json --if-match 5-gateway-1-6d1f0c52b7a94e83
   ringlimit rules put --client cust_42 customer.json
@@ -148,7 +149,7 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 	if _, ok := set.Entity(n); !ok {
 		return file, nil, fmt.Errorf("%s: has no %s %q", file, n.Kind, n.Name)
 	}
-	return file, apiclient.RequestBody(set, n), nil
+	return file, rulebook.RequestBody(set, n), nil
 }
 
 // lacksTiers reports whether an error of rules.Parse says that the file has no tiers.

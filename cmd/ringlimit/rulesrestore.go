@@ -2,21 +2,30 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 )
 
 const putOneHint = "to change one tier, run: ringlimit rules put TIER FILE"
+
+// appliedFile is the result of `rules put --all` with --output json.
+type appliedFile struct {
+	rulebook.Applied
+	adminapi.Confirmation
+}
 
 // restoreRules is `rules put --all FILE`, which uploads a whole rule file.
 func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file string, dryRun bool) error {
@@ -31,11 +40,18 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 	if err != nil {
 		return err
 	}
-	result, err := node.Restore(cmd.Context(), set, time.Now(), dryRun)
-	c.warnUnlessStored(node.Confirmation())
+	if err := checkChanged(cmd.Context(), node, set); err != nil {
+		return err
+	}
+	applied, err := node.Apply(cmd.Context(), set, dryRun)
+	if _, refused := errors.AsType[*apiclient.Error](err); refused && !dryRun {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	if err != nil {
 		return err
 	}
+	result := appliedFile{applied, node.Confirmation()}
+	c.warnUnlessStored(result.Confirmation)
 	warnings := rulefile.Warnings(set)
 	if result.Kept > 0 { // the cluster may have a default tier that the file lacks
 		warnings = set.Warnings()
@@ -44,7 +60,24 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 		fmt.Fprintln(c.stderr, "warning:", warning)
 	}
 	c.printWarnings(result.Warnings)
-	return c.out.print(result, func(w io.Writer) { printRestored(w, result) })
+	return c.out.print(result, func(w io.Writer) { printApplied(w, applied) })
+}
+
+// checkChanged refuses the syntax that only old files may have, with its positions in the file. The cluster may have
+// kept such rules, so they matter only where the file differs.
+func checkChanged(ctx context.Context, node *apiclient.Client, file *rules.Set) error {
+	if file.Check() == nil {
+		return nil
+	}
+	active, err := node.RulesForComparison(ctx, file)
+	if err != nil {
+		return err
+	}
+	changes := rules.Diff(active, file)
+	if len(changes) == 0 {
+		return nil
+	}
+	return file.Check(each.Map(changes, func(c rules.Change) rules.EntityName { return c.Entity })...)
 }
 
 // readBackup reads a rule file, or the output of `rules get --output json`.
@@ -83,7 +116,7 @@ func unwrapLimits(data []byte) ([]byte, bool) {
 	return file.Bytes(), true
 }
 
-func printRestored(w io.Writer, r apiclient.Restored) {
+func printApplied(w io.Writer, r rulebook.Applied) {
 	wrote, written := "wrote", "written"
 	if r.DryRun {
 		wrote, written = "would write", "to write"

@@ -29,6 +29,13 @@ const IgnorePathCaseHeader = "Ringlimit-Ignore-Path-Case"
 // key.
 const IPv6PrefixHeader = "Ringlimit-Ipv6-Prefix"
 
+// LevelHeader has the [Level] in all responses. Servers of 0.9.0 do not send it. They refuse an unknown path to callers
+// without the role full, so only this header tells a missing route from a missing permission.
+const LevelHeader = "Ringlimit-Admin-Level"
+
+// Level grows with each release that adds routes.
+const Level = 1
+
 // Config configures [Handler]. The first four fields are required.
 type Config struct {
 	Editor   *Editor // leads to the node, and has the logs
@@ -95,13 +102,15 @@ func (s *server) routes() map[string]http.Handler {
 		"/v1/begin":   post(s.begin),
 		sessionPath:   handler(s.session),
 
-		limitsPath:     get(s.limits),
-		blockedPath:    handler(s.blocked),
-		exemptPath:     get(s.listExempt),
-		bansPath:       get(s.listBans),
-		BanPreviewPath: post(s.previewBan),
-		RaisesPath:     get(s.listRaises),
-		ConfirmPath:    post(s.confirm),
+		limitsPath:      get(s.limits),
+		blockedPath:     handler(s.blocked),
+		exemptPath:      get(s.listExempt),
+		bansPath:        get(s.listBans),
+		BanPreviewPath:  post(s.previewBan),
+		RaisesPath:      get(s.listRaises),
+		ApplyPath:       post(s.applyFile),
+		DryRunApplyPath: post(s.applyFile),
+		ConfirmPath:     post(s.confirm),
 
 		LookupPath:        post(s.lookUp),
 		lookupResetPath:   post(s.resetCustomer),
@@ -138,6 +147,7 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(IgnorePathCaseHeader, "true")
 	}
 	w.Header().Set(IPv6PrefixHeader, strconv.Itoa(s.ipv6Prefix))
+	w.Header().Set(LevelHeader, strconv.Itoa(Level))
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if err := s.serve(w, r); err != nil {
 		refuse(w, err)

@@ -61,6 +61,8 @@ var permissions = map[route]permission{
 	{http.MethodGet, exemptPath}:        inspecting,
 	{http.MethodGet, exemptPath + "/"}:  inspecting,
 
+	{http.MethodPost, DryRunApplyPath}: inspecting,
+
 	{http.MethodGet, AllUsagePath}:  reading, // the response has the key of every client
 	{http.MethodPost, AllUsagePath}: reading,
 	{http.MethodPost, usagePath}:    reading,

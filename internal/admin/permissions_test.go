@@ -77,10 +77,13 @@ var allRoutes = map[string]grants{
 	"/v1/blocked/ip=192.0.2.0/24": {local: "GET HEAD"},
 	"/v1/blocked/client=a":        {local: "GET HEAD", support: "PUT DELETE"},
 
+	"/v1/dry-run/apply": {local: "POST"},
+
 	"/v1/raises":                 {local: "GET HEAD", dashboard: true},
 	"/v1/raises/client=a&rule=b": {local: "GET HEAD", support: "PUT DELETE", dashboard: true},
 
 	"/v1/check":          {},
+	"/v1/apply":          {},
 	"/v1/begin":          {},
 	"/v1/backup":         {},
 	"/v1/restore":        {},

@@ -84,6 +84,8 @@ type Request struct {
 	IfMatch      string // the header If-Match; optional
 	IfAbsent     bool   // send If-None-Match: *
 	DryRun       bool   // only try the change of an entity; the response is an [admin.Outcome]
+	IsChange     bool   // the request changes something, although it is a POST
+	Level        int    // the [admin.Level] that has added the route
 }
 
 // Response is a successful response.
@@ -117,7 +119,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
-	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
+	isChange := ask.IsChange || ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
 	if err != nil && isChange && !ask.DryRun && connected.Load() {
 		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
 	}
@@ -132,6 +134,8 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	switch {
 	case err != nil:
 		return Response{}, err
+	case lacksLevel(resp.Header, ask.Level):
+		return Response{}, c.tooOld()
 	case !isResult(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
@@ -150,19 +154,6 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 // Confirmation sums up the responses to all changes that the client has made.
 func (c *Client) Confirmation() admin.Confirmation { return c.confirmation }
 
-// Confirm asks the node to wait until the members have stored its rules, and adds the answer to [Client.Confirmation].
-// It is for commands that find nothing to change, because they may be repeating an unconfirmed change. A refusal is
-// not an error, because such a command needs no permission to write.
-func (c *Client) Confirm(ctx context.Context) error {
-	_, err := c.Post(ctx, admin.ConfirmPath, struct{}{})
-	if _, refused := errors.AsType[*Error](err); refused || errors.Is(err, errNeedsToken) {
-		return nil
-	}
-	return err
-}
-
-var errNeedsToken = errors.New("needs a valid token")
-
 func (c *Client) noteConfirmation(next admin.Confirmation) {
 	all := &c.confirmation
 	all.Unconfirmed = all.Unconfirmed || next.Unconfirmed
@@ -173,13 +164,24 @@ func (c *Client) noteConfirmation(next admin.Confirmation) {
 	}
 }
 
+// lacksLevel reports whether a response comes from an admin port that is older than the given [admin.Level].
+func lacksLevel(h http.Header, needed int) bool {
+	level, _ := strconv.Atoi(h.Get(admin.LevelHeader))
+	isAdminPort := h.Get(admin.IPv6PrefixHeader) != ""
+	return isAdminPort && level < needed
+}
+
+func (c *Client) tooOld() error {
+	return fmt.Errorf("%s is too old for this command; upgrade the nodes first, or use the ringlimit command of their release", c.Base)
+}
+
 // isResult reports whether a response has the result of the request, and is not a refusal.
 func isResult(ask Request, resp *http.Response) bool {
 	switch resp.StatusCode {
 	case http.StatusOK, http.StatusCreated:
 		return true
 	case http.StatusNoContent:
-		return ask.Method == http.MethodDelete || ask.Path == admin.ConfirmPath
+		return ask.Method == http.MethodDelete
 	case http.StatusServiceUnavailable:
 		return ask.Path == readyPath && resp.Header.Get("Content-Type") == "application/json"
 	}
@@ -257,9 +259,9 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	case json.Unmarshal(body, problem) != nil || problem.Detail == "":
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
+		return fmt.Errorf("%s needs a valid token; pass the token file with %s", c.Base, c.TokenFlag)
 	case problem.Field == "readable", strings.Contains(problem.Detail, ": unknown parameter;"): // commands send only valid ones
-		return fmt.Errorf("%s is too old for this command; upgrade the nodes first, or use the ringlimit command of their release", c.Base)
+		return c.tooOld()
 	case resp.StatusCode == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
 		return fmt.Errorf("%s does not support this command; check the port, or upgrade the nodes", c.Base)
 	}

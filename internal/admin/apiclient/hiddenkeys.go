@@ -39,12 +39,3 @@ func saysSecret(file *rules.Set, name rules.EntityName) bool {
 func withSecret(body []byte, secret bool) []byte {
 	return fmt.Appendf(nil, `{"secret":%t,%s`, secret, bytes.TrimPrefix(body, []byte("{")))
 }
-
-// RequestBody returns the body that writes an entity of a file. Unlike the canonical body, it has secret: false.
-func RequestBody(file *rules.Set, name rules.EntityName) []byte {
-	body, _ := file.Entity(name)
-	if key := hiding.KeyOf(name, body); key != "" && file.IsPublic(key) && !saysSecret(file, name) {
-		return withSecret(body, false)
-	}
-	return body
-}

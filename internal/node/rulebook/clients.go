@@ -28,11 +28,21 @@ func (b *Book) DeleteClient(id string, p live.Precondition) (Written, error) {
 func (b *Book) writeClient(key string, name rules.EntityName, p live.Precondition, change func(rules.EntityName, live.Precondition) (Written, error)) (Written, error) {
 	written, err := change(name, p)
 	p.IfMatch, p.IfNoneMatch = "", "" // the caller's condition is about the first entry
-	for _, spelling := range append(b.Rules().Aliases(key), key) {
-		other := rules.EntityName{Kind: rules.ClientEntity, Name: spelling}
-		if _, _, exists := b.rules.Entity(other); exists && other != name && err == nil {
+	for _, other := range b.entriesOfClient(key) {
+		if other != name && err == nil {
 			_, err = change(other, p)
 		}
 	}
 	return written, err
+}
+
+// entriesOfClient returns the names of all entries that the client with this key has.
+func (b *Book) entriesOfClient(key string) (names []rules.EntityName) {
+	for _, spelling := range append(b.Rules().Aliases(key), key) {
+		name := rules.EntityName{Kind: rules.ClientEntity, Name: spelling}
+		if _, _, exists := b.rules.Entity(name); exists {
+			names = append(names, name)
+		}
+	}
+	return names
 }

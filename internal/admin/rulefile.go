@@ -1,0 +1,82 @@
+package admin
+
+import (
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/node/rulebook"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rules/live"
+)
+
+// A POST to ApplyPath has a rule file in JSON, and gets a [rulebook.Applied]. DryRunApplyPath is the same, but changes
+// nothing.
+const (
+	ApplyPath       = "/v1/apply"
+	DryRunApplyPath = DryRunPrefix + "apply"
+)
+
+// maxReadersFile bounds the rule file of a caller without the role full. Compiling a file takes several times its size
+// in memory.
+const maxReadersFile = 64 << 20
+
+// readRuleFile compiles the rule file in the body of a request.
+func (s *server) readRuleFile(w http.ResponseWriter, r *http.Request) (*rules.Set, error) {
+	maxBytes := int64(maxReadersFile)
+	if s.guard.identify(r).role == access.RoleFull {
+		maxBytes = rules.MaxSourceBytes
+	}
+	r.Body = io.NopCloser(upload{r.Context(), r.Body, http.NewResponseController(w)})
+	body, err := readBody(w, r, maxBytes)
+	if err != nil {
+		return nil, err
+	}
+	file, err := rules.Parse("body", body)
+	if bad, isBad := errors.AsType[*rules.Error](err); isBad {
+		return nil, badRules(bad)
+	}
+	return file, err
+}
+
+func (s *server) applyFile(w http.ResponseWriter, r *http.Request) error {
+	p := live.Precondition{DryRun: true} // a local caller may try a file without a token, and so without being an author
+	if r.URL.Path == ApplyPath {
+		var err error
+		if p, err = s.readUnconditional(r); err != nil {
+			return s.logIfRejected(r, err)
+		}
+	}
+	file, err := s.readRuleFile(w, r)
+	if err != nil {
+		return err
+	}
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	written, err := s.Editor.putFile(n, file, p)
+	if err != nil {
+		return s.Editor.problemOf(n, rules.EntityName{Kind: "file"}, err)
+	}
+	Confirmation(written.Confirmation).setHeaders(w.Header())
+	return writePrivate(w, written.Applied)
+}
+
+// putFile writes and logs a rule file, or tries it.
+func (e *Editor) putFile(n *node.Node, file *rules.Set, p live.Precondition) (rulebook.WrittenFile, error) {
+	if p.DryRun {
+		return n.PutFile(file, p)
+	}
+	if !e.lock(p.Abandoned) {
+		return rulebook.WrittenFile{}, live.ErrAbandoned
+	}
+	defer e.unlock()
+	written, err := n.PutFile(file, p)
+	rules.LogChanges(e.audit, p.Author, n.Rules().ForLog(written.Changes))
+	consequence.LogWarnings(e.log, p.Author, n.Rules().Hiding().LoggedTexts(written.StoredWarnings))
+	return written, err
+}
