@@ -1813,6 +1813,98 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/TooManyRules'}
 
+  /v1/diff:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: diffRules
+      tags: [Rules]
+      summary: Compare a rule file with the active rules
+      description: Changes nothing. The token needs the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: The changes from the active rules to the file. A hidden key is named only if the file has that key.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [changes]
+                properties:
+                  changes:
+                    description: One item for each difference.
+                    type: array
+                    items:
+                      type: object
+                      required: [entity]
+                      properties:
+                        entity: {description: 'What differs, such as `tier/free`.', type: string}
+                        rule: {description: The name of the rule that differs., type: string}
+                        field: {description: The field that differs., type: string}
+                        from: {description: The active value as JSON. It is absent if only the file has a value., type: string}
+                        to: {description: The file's value as JSON. It is absent if the file has none., type: string}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/explain:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: explainRules
+      tags: [Rules]
+      summary: Say which rules apply to a request, and why
+      description: >-
+        Counts nothing. It is a POST so that a key stays out of URLs. With `domain` and `descriptors`, it explains one of
+        Envoy's calls, and ignores the other fields. The token needs the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ExplainRequest'}
+            example: {key: alice, route: POST /v1/charges}
+      responses:
+        '200':
+          description: The explanation. For a domain it has only `descriptors`.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  tier: {description: The tier of the request., type: string}
+                  client: {description: The key or network of the client's entry., type: string}
+                  account: {description: The account of the request., type: string}
+                  account_tier: {description: The tier of the rules that count by account., type: string}
+                  rules: {description: All rules that were considered., type: array, items: {$ref: '#/components/schemas/RuleExplanation'}}
+                  descriptors:
+                    description: One result for each descriptor.
+                    type: array
+                    items:
+                      type: object
+                      required: [descriptor, entry, outcome]
+                      properties:
+                        descriptor: {description: The descriptor as it was sent., type: string}
+                        entry: {description: The last entry of the domain that it has reached., type: string}
+                        rate_limit: {$ref: '#/components/schemas/DescriptorLimit'}
+                        outcome: {description: 'Why a limit does or does not apply, as text for people.', type: string}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
   /v1/dry-run/{resource}:
     description: A dry run takes the headers and the body of the real change, needs the same role, and gets the same errors.
     servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
@@ -3725,6 +3817,21 @@ components:
             hold:
               description: The ID for `/v1/settle` and `/v1/renew`. Present if the request is allowed and is not a peek.
               type: string
+
+    ExplainRequest:
+      description: A check, or one of Envoy's calls.
+      type: object
+      additionalProperties: false
+      properties:
+        key: {description: The client's key. It may be absent if `attributes` has an account., type: string}
+        literal: {description: 'Take the key as written, even if it looks like an IP address.', type: boolean}
+        ip: {description: The client's IP address., type: string}
+        tier: {description: The tier that the request names., type: string}
+        route: {description: 'The route, such as `POST /v1/charges`.', type: string}
+        attributes: {description: The attributes of the request., type: object, additionalProperties: {type: string}}
+        ignore_path_case: {description: 'Ignore the letter case of paths, even if the node does not.', type: boolean}
+        domain: {description: The domain of Envoy's call., type: string}
+        descriptors: {description: 'Its descriptors, each written like `plan=free,user=ann`.', type: array, items: {type: string}}
 
     RuleExplanation:
       description: Whether one rule applies to a request, and why.

@@ -167,6 +167,7 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 		"Descriptor":          descriptor.Entry{},
 		"DescriptorLimit":     descriptor.Limit{},
 		"Disagreement":        status.Disagreement{},
+		"ExplainRequest":      adminapi.ExplainRequest{},
 		"FieldError":          adminapi.FieldError{},
 		"Member":              adminapi.Member{},
 		"NodeStatus":          status.Node{},

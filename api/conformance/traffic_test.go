@@ -276,7 +276,10 @@ func (c *checker) conditionalReads(n *node, path string) {
 func (c *checker) ruleFiles(n *node) {
 	const file = `{"tiers":{"from-a-file":[]},"clients":{"frank":{"tier":"from-a-file"}}}`
 	c.expectText(n, 200, admin("POST", "/v1/dry-run/apply", file), `"dry_run":true`, `"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/diff", file), `"entity":"client/frank"`)
 	c.expectText(n, 200, admin("POST", "/v1/apply", file), `"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/explain", `{"key":"frank","attributes":{"account":"acme"}}`), `"client":"frank"`, `"applies":true`)
+	c.expectText(n, 200, admin("POST", "/v1/explain", `{"domain":"resets","descriptors":["user=ann"]}`), `"rate_limit"`)
 }
 
 func (c *checker) cluster(n *node) {
@@ -414,7 +417,7 @@ func maxBodyBytes(r request) int {
 	switch {
 	case strings.HasPrefix(r.path, "/v1/domains/"), r.path == "/v1/blocked":
 		return 12 << 20
-	case slices.Contains([]string{"/v1/apply", "/v1/dry-run/apply"}, r.path):
+	case slices.Contains([]string{"/v1/apply", "/v1/dry-run/apply", "/v1/diff"}, r.path):
 		return 256 << 20
 	case r.port == adminPort:
 		return 1 << 20
@@ -494,7 +497,7 @@ func notProvoked(o outcome) bool {
 	case 409: // this needs other callers that keep changing the account
 		return o.operationID == "patchAccount"
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "tryRules", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "tryRules", "diffRules", "explainRules", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }

@@ -9,9 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 // descriptorFlags are a request as Envoy makes them.
@@ -42,74 +43,59 @@ func (f *descriptorFlags) orKey(cmd *cobra.Command, args []string) error {
 }
 
 func (f *descriptorFlags) request() (*descriptor.Request, error) {
-	req := &descriptor.Request{Domain: f.domain}
-	for _, text := range f.descriptors {
-		d, err := descriptor.Parse(text)
-		if err != nil {
-			return nil, fmt.Errorf("--descriptor: %w", err)
-		}
-		req.Descriptors = append(req.Descriptors, d)
+	req, err := adminapi.ParseDescriptors(f.domain, f.descriptors)
+	if err != nil {
+		return nil, fmt.Errorf("--descriptor: %w", err)
 	}
 	return req, nil
 }
 
-// explainedDescriptor says which limit a descriptor meets, or why none.
-type explainedDescriptor struct {
-	Descriptor string            `json:"descriptor"`
-	Entry      string            `json:"entry"` // the last that it has reached
-	Limit      *descriptor.Limit `json:"rate_limit,omitempty"`
-	Outcome    string            `json:"outcome"`
-}
-
 func (c *command) explainDescriptors(ctx context.Context, f *descriptorFlags, file string, admin *adminFlags) error {
-	req, err := f.request()
+	if _, err := f.request(); err != nil {
+		return err
+	}
+	all, err := f.explain(ctx, file, admin)
+	if wrongField(err) == "domain" {
+		return fmt.Errorf("--%w", err)
+	}
 	if err != nil {
 		return err
 	}
-	set, err := rulesFrom(file, admin, func(node *apiclient.Client) (*rules.Set, error) { return node.Rules(ctx) })
-	if err != nil {
-		return err
-	}
-	domain := set.Domain(f.domain)
-	if domain == nil {
-		return fmt.Errorf("--domain: %q is unknown, so its requests are allowed; known domains: %q", f.domain, set.Domains())
-	}
-	statuses, err := domain.Match(req)
-	if err != nil {
-		return err
-	}
-	var all []explainedDescriptor
 	rows := [][]string{{"DESCRIPTOR", "ENTRY", "OUTCOME", "LIMIT"}}
-	for i, d := range req.Descriptors {
-		trail := domain.Follow(d.Pairs)
-		x := explainedDescriptor{Descriptor: f.descriptors[i], Limit: statuses[i].Limit, Outcome: outcomeOf(d.Pairs, trail, &statuses[i])}
-		if len(trail) > 0 {
-			x.Entry = trail[len(trail)-1].Path()
-		}
-		if _, settles := d.HoldID(); settles {
-			x.Entry, x.Outcome = "", "no limit: it settles a hold"
-		}
+	for _, x := range all.Descriptors {
 		var limit []byte
 		if x.Limit != nil {
 			limit, _ = json.Marshal(x.Limit) // texts and numbers
 		}
-		all, rows = append(all, x), append(rows, []string{x.Descriptor, x.Entry, x.Outcome, string(limit)})
+		rows = append(rows, []string{x.Descriptor, x.Entry, x.Outcome, string(limit)})
 	}
-	return c.out.print(map[string]any{"descriptors": all}, func(w io.Writer) { table(w, rows) })
+	return c.out.print(all, func(w io.Writer) { table(w, rows) })
 }
 
-func outcomeOf(pairs []descriptor.Pair, trail []*descriptor.Entry, s *descriptor.Status) string {
-	switch n := len(trail); {
-	case n < len(pairs):
-		return fmt.Sprintf("no limit: level %d has no entry for %s", n+1, pairs[n])
-	case trail[n-1].Limit == nil:
-		return "no limit: the matching entry sets no limit"
-	case s.Limit == nil:
-		return "no limit: replaced by the limit of another descriptor"
-	case s.Entry.ShadowMode:
-		return "applies in shadow mode"
-	case s.Entry.QuotaMode:
-		return "applies as a quota"
+// explain explains the descriptors by a file, or if there is none has the node explain them.
+func (f *descriptorFlags) explain(ctx context.Context, file string, admin *adminFlags) (all adminapi.ExplainedDescriptors, err error) {
+	if file != "" {
+		set, err := readRules(file)
+		if err != nil {
+			return all, err
+		}
+		return adminapi.ExplainDescriptors(set, f.domain, f.descriptors)
 	}
-	return "applies"
+	node, err := admin.client()
+	if err != nil {
+		return all, err
+	}
+	err = node.Explain(ctx, adminapi.ExplainRequest{Domain: f.domain, Descriptors: f.descriptors}, &all)
+	return all, err
+}
+
+// wrongField returns the field that an error of the node or of this process is about, or "".
+func wrongField(err error) string {
+	if refused, ok := errors.AsType[*apiclient.Error](err); ok {
+		return refused.Field
+	}
+	if invalid, ok := errors.AsType[*limit.InputError](err); ok {
+		return invalid.Field
+	}
+	return ""
 }

@@ -73,7 +73,8 @@ func TestANewRouteSaysToUpgradeWhateverTheRole(t *testing.T) {
 			http.Error(w, `{"detail":"refused"}`, status)
 		}))
 		for _, line := range []string{
-			"rules put --all " + file, "rules put --all --dry-run " + file,
+			"rules put --all " + file, "rules put --all --dry-run " + file, "rules diff " + file,
+			"rules explain --key a", "rules explain --domain edge --descriptor a=b",
 		} {
 			code, stderr := runAt(t, line+" --admin", node.URL)
 			if code != exitError || !strings.Contains(stderr, "upgrade the nodes") {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 )
 
 func (c *command) diffRules() *cobra.Command {
@@ -23,7 +23,7 @@ Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an 
 		Example: "  ringlimit rules diff rules.yaml",
 		Args:    exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			to, err := readRules(args[0])
+			file, err := readRules(args[0])
 			if err != nil {
 				return err
 			}
@@ -31,12 +31,11 @@ Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an 
 			if err != nil {
 				return err
 			}
-			from, err := node.RulesForComparison(cmd.Context(), to)
+			changes, err := node.Diff(cmd.Context(), file)
 			if err != nil {
 				return err
 			}
-			changes := append([]rules.Change{}, rules.Diff(from, to)...)
-			err = c.out.print(map[string]any{"changes": changes}, func(w io.Writer) {
+			err = c.out.print(adminapi.Diff{Changes: changes}, func(w io.Writer) {
 				for _, change := range changes {
 					fmt.Fprintln(w, change)
 				}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -11,19 +12,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
-	"github.com/ringlimit/ringlimit/internal/front/respond"
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func (c *command) explainRules() *cobra.Command {
 	var admin adminFlags
-	var req limit.Request
-	var ip, file, account string
-	var ignorePathCase bool
+	var req adminapi.ExplainRequest
+	var file, account string
 	var bits int
 	var envoy descriptorFlags
 	cmd := &cobra.Command{
@@ -38,40 +35,31 @@ uses no quota.`,
 			if envoy.domain != "" {
 				return c.explainDescriptors(cmd.Context(), &envoy, file, &admin)
 			}
-			if err := validText(map[string]string{"--key": req.Key, "--route": req.Route, "--tier": req.Tier, "--ip": ip}); err != nil {
+			if err := validText(map[string]string{"--key": req.Key, "--route": req.Route, "--tier": req.Tier, "--ip": req.IP}); err != nil {
 				return err
 			}
 			if err := brokenAddress(req.Key, req.Literal); err != nil {
 				fmt.Fprintln(c.stderr, "warning:", err)
 			}
-			addr := addressInKey(req.Key, req.Literal)
-			if req.IP, err = respond.ParseIP("ip", cmp.Or(ip, addr)); err != nil {
-				return err
-			}
+			req.IP = cmp.Or(req.IP, addressInKey(req.Key, req.Literal))
 			if account != "" {
 				given := req.Attributes
 				req.Attributes = map[string]string{}
 				maps.Copy(req.Attributes, given)
 				req.Attributes[limit.AccountAttribute] = account
 			}
-			keytext.FitRequest(&req)
-			if err := requests.ValidateQuery(&req); err != nil {
+			if _, err := req.Check(); err != nil {
 				return err
 			}
 			if bits < 1 || bits > 128 {
 				return fmt.Errorf("--ipv6-prefix: is %d; it must be from 1 to 128", bits)
 			}
-			set, err := rulesFrom(file, &admin, func(node *apiclient.Client) (*rules.Set, error) { return node.RulesFor(cmd.Context(), &req) })
-			if err != nil {
-				return err
-			}
-			if ignorePathCase {
-				set = set.IgnoringPathCase()
-			}
+			var x rules.Explanation
 			if file != "" {
-				set = set.WithIPv6Prefix(bits)
+				x, err = explainByFile(file, bits, req)
+			} else {
+				x, err = explainByNode(cmd.Context(), &admin, req)
 			}
-			x, err := set.ExplainAt(&req, time.Now())
 			if err != nil {
 				return err
 			}
@@ -84,11 +72,11 @@ uses no quota.`,
 	bindLiteralKey(f, &req.Literal)
 	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
 	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
-	f.StringVar(&ip, "ip", "", "IP address of the client")
-	f.StringToStringVar(&req.Attributes, "attribute", nil, "attribute of the request, as name=value (repeatable)")
+	f.StringVar(&req.IP, "ip", "", "IP address of the client")
+	f.StringToStringVar((*map[string]string)(&req.Attributes), "attribute", nil, "attribute of the request, as name=value (repeatable)")
 	f.IntVar(&bits, "ipv6-prefix", rules.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
-	f.BoolVar(&ignorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
+	f.BoolVar(&req.IgnorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
 	admin.bind(f, c.env)
 	envoy.bindInPlaceOf(cmd, "key", "account")
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")
@@ -96,16 +84,24 @@ uses no quota.`,
 	return cmd
 }
 
-// rulesFrom reads the file, or if there is none fetches rules from the node.
-func rulesFrom(file string, admin *adminFlags, fetch func(*apiclient.Client) (*rules.Set, error)) (*rules.Set, error) {
-	if file != "" {
-		return readRules(file)
+func explainByFile(file string, ipv6Prefix int, req adminapi.ExplainRequest) (rules.Explanation, error) {
+	set, err := readRules(file)
+	if err != nil {
+		return rules.Explanation{}, err
 	}
+	return adminapi.ExplainCheck(set.WithIPv6Prefix(ipv6Prefix), req, time.Now())
+}
+
+func explainByNode(ctx context.Context, admin *adminFlags, req adminapi.ExplainRequest) (x rules.Explanation, err error) {
 	node, err := admin.client()
 	if err != nil {
-		return nil, err
+		return x, err
 	}
-	return fetch(node)
+	err = node.Explain(ctx, req, &x)
+	if wrongField(err) == "tier" {
+		err = fmt.Errorf("tier: %q is unknown at %s; ringlimit rules get lists the tiers", req.Tier, node.Base)
+	}
+	return x, err
 }
 
 func explanationText(w io.Writer, x *rules.Explanation) {

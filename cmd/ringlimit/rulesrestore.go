@@ -69,13 +69,9 @@ func checkChanged(ctx context.Context, node *apiclient.Client, file *rules.Set) 
 	if file.Check() == nil {
 		return nil
 	}
-	active, err := node.RulesForComparison(ctx, file)
-	if err != nil {
+	changes, err := node.Diff(ctx, file)
+	if err != nil || len(changes) == 0 {
 		return err
-	}
-	changes := rules.Diff(active, file)
-	if len(changes) == 0 {
-		return nil
 	}
 	return file.Check(each.Map(changes, func(c rules.Change) rules.EntityName { return c.Entity })...)
 }

@@ -110,6 +110,8 @@ func (s *server) routes() map[string]http.Handler {
 		RaisesPath:      get(s.listRaises),
 		ApplyPath:       post(s.applyFile),
 		DryRunApplyPath: post(s.applyFile),
+		DiffPath:        post(s.compareFile),
+		ExplainPath:     post(s.explain),
 		ConfirmPath:     post(s.confirm),
 
 		LookupPath:        post(s.lookUp),

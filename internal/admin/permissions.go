@@ -62,6 +62,8 @@ var permissions = map[route]permission{
 	{http.MethodGet, exemptPath + "/"}:  inspecting,
 
 	{http.MethodPost, DryRunApplyPath}: inspecting,
+	{http.MethodPost, DiffPath}:        inspecting,
+	{http.MethodPost, ExplainPath}:     inspecting,
 
 	{http.MethodGet, AllUsagePath}:  reading, // the response has the key of every client
 	{http.MethodPost, AllUsagePath}: reading,

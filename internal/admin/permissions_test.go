@@ -77,6 +77,8 @@ var allRoutes = map[string]grants{
 	"/v1/blocked/ip=192.0.2.0/24": {local: "GET HEAD"},
 	"/v1/blocked/client=a":        {local: "GET HEAD", support: "PUT DELETE"},
 
+	"/v1/diff":          {local: "POST"},
+	"/v1/explain":       {local: "POST"},
 	"/v1/dry-run/apply": {local: "POST"},
 
 	"/v1/raises":                 {local: "GET HEAD", dashboard: true},

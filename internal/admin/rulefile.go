@@ -20,6 +20,14 @@ const (
 	DryRunApplyPath = DryRunPrefix + "apply"
 )
 
+// A POST to DiffPath has a rule file in JSON, and gets a [Diff].
+const DiffPath = "/v1/diff"
+
+// Diff has the changes from the active rules to those of a file.
+type Diff struct {
+	Changes []rules.Change `json:"changes"`
+}
+
 // maxReadersFile bounds the rule file of a caller without the role full. Compiling a file takes several times its size
 // in memory.
 const maxReadersFile = 64 << 20
@@ -40,6 +48,18 @@ func (s *server) readRuleFile(w http.ResponseWriter, r *http.Request) (*rules.Se
 		return nil, badRules(bad)
 	}
 	return file, err
+}
+
+func (s *server) compareFile(w http.ResponseWriter, r *http.Request) error {
+	file, err := s.readRuleFile(w, r)
+	if err != nil {
+		return err
+	}
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	return writePrivate(w, Diff{n.Compare(file)})
 }
 
 func (s *server) applyFile(w http.ResponseWriter, r *http.Request) error {

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -123,6 +124,25 @@ func TestOnlyTheRoleFullMaySendAHugeFile(t *testing.T) {
 		h.ServeHTTP(w, r)
 		if w.Code != want {
 			t.Errorf("%s: %d %s", shown, w.Code, w.Body)
+		}
+	}
+}
+
+func TestADiffNamesOnlyTheKeysOfTheFile(t *testing.T) {
+	const active = `{"tiers": {"a": [], "b": []}, "blocked": [{"client": "sk_3", "secret": true}],
+		"clients": {"sk_1": {"tier": "a", "secret": true}, "sk_2": {"tier": "a", "secret": true}}}`
+	for _, cfg := range []node.Config{{}, hashing()} {
+		n := startWith(t, active, cfg)
+		h := n.handler(Config{})
+		for _, same := range []string{active, string(n.LimitsJSON())} {
+			if diff := postOK[Diff](t, h, DiffPath, same); len(diff.Changes) > 0 {
+				t.Errorf("%s differs: %v", same, diff.Changes)
+			}
+		}
+		diff := postOK[Diff](t, h, DiffPath, `{"tiers": {"a": [], "b": []}, "clients": {"sk_1": {"tier": "b", "secret": true}}}`)
+		text := fmt.Sprint(diff.Changes)
+		if len(diff.Changes) != 3 || !strings.Contains(text, `client/sk_1: tier: "a" -> "b"`) || strings.Count(text, "sk_") != 1 {
+			t.Errorf("got %s", text)
 		}
 	}
 }

@@ -37,10 +37,6 @@ type Client struct {
 
 	http *http.Client
 
-	// These are learned from the headers of responses.
-	ignorePathCase bool // the node ignores the letter case of paths
-	ipv6Prefix     int  // the node's IPv6 prefix length; 0: unknown
-
 	confirmation admin.Confirmation
 }
 
@@ -104,11 +100,6 @@ type Response struct {
 // Send sends a request. If the node refuses it with an explanation, the error is an [*Error].
 func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 	defer c.http.CloseIdleConnections() // most commands send few requests
-	return c.exchange(ctx, ask)
-}
-
-// exchange is like Send, but leaves the connection open for the next request.
-func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	if ask.DryRun {
 		ask.Path = admin.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
@@ -128,8 +119,6 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	}
 	defer resp.Body.Close()
 	c.noteConfirmation(admin.ConfirmationIn(resp.Header))
-	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(admin.IgnorePathCaseHeader) != ""
-	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(admin.IPv6PrefixHeader))
 	body, err := textfile.ReadAll(resp.Body, c.Base+ask.Path, maxResponseBytes)
 	switch {
 	case err != nil:

@@ -2,7 +2,6 @@ package apiclient
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -12,11 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
-	"github.com/ringlimit/ringlimit/limit"
 )
-
-var listKinds = []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity}
 
 // IsNotFound reports whether a node has answered with status 404.
 func IsNotFound(err error) bool {
@@ -87,102 +82,4 @@ func (c *Client) Unblock(ctx context.Context, e rules.ListEntry, liftFile bool) 
 		return Response{}, ErrOnlyInRuleFile
 	}
 	return c.Send(ctx, Request{Method: http.MethodDelete, Path: path, IfMatch: `"` + remaining.ETag + `"`})
-}
-
-// addListBodies adds the entries of a list to bodies. It keeps their text, so that a field of a later version
-// is noticed.
-func (c *Client) addListBodies(bodies map[rules.EntityName][]byte, kind rules.EntityKind, entries []json.RawMessage) error {
-	for _, body := range entries {
-		var e rules.ListEntry
-		if err := c.Decode(body, &e); err != nil {
-			return err
-		}
-		name, _ := e.Entity(kind)
-		bodies[name] = body
-	}
-	return nil
-}
-
-// withLists returns set with the node's exemptions, and with the bans that may match the request.
-func (c *Client) withLists(ctx context.Context, set *rules.Set, req *limit.Request) (*rules.Set, error) {
-	blocked, err := c.bansFor(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	exempt, err := c.List(ctx, rules.ExemptEntity)
-	if err != nil {
-		return nil, err
-	}
-	bodies := map[rules.EntityName][]byte{}
-	if err := c.addEntries(ctx, bodies, rules.BlockedEntity, blocked, req.Key); err != nil {
-		return nil, err
-	}
-	if err := c.addEntries(ctx, bodies, rules.ExemptEntity, exempt, req.Key); err != nil {
-		return nil, err
-	}
-	set, _ = set.WithLenient(bodies)
-	return set, nil
-}
-
-// addEntries adds the entries of a list to bodies. An entry for the hash of key gets the key itself.
-func (c *Client) addEntries(ctx context.Context, bodies map[rules.EntityName][]byte, kind rules.EntityKind, entries []rules.ListEntry, key string) error {
-	candidates := map[rules.ListEntry]bool{} // the hashed entries, as they would be for this key
-	for _, e := range entries {
-		name, body := e.Entity(kind)
-		bodies[name] = body
-		if key != "" && hiding.IsKeyedHash(e.Client) {
-			candidates[rules.ListEntry{IP: e.IP, Client: key, Account: e.Account, Route: e.Route, Secret: true}] = true
-		}
-	}
-	for e := range candidates {
-		if err := c.unhashEntry(ctx, bodies, kind, e); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// UnhashLists is like unhashClients, for the entries of blocked and exempt.
-func (c *Client) UnhashLists(ctx context.Context, set, file *rules.Set) (*rules.Set, error) {
-	set = withKeysOf(file, set)
-	bodies := map[rules.EntityName][]byte{}
-	for _, kind := range listKinds {
-		if !hasHashedKeys(set, kind) {
-			continue
-		}
-		for e := range rules.ListEntries(file, kind) {
-			name, _ := e.Entity(kind)
-			if _, exists := set.Entity(name); e.Client == "" || exists && !e.Secret {
-				continue
-			}
-			if err := c.unhashEntry(ctx, bodies, kind, e); err != nil {
-				return nil, err
-			}
-		}
-	}
-	set, _ = set.WithLenient(bodies)
-	return set, nil
-}
-
-// unhashEntry asks whether the node stores an entry like e under a hash. If so, it adds the changes to bodies
-// that replace the hash with the key.
-func (c *Client) unhashEntry(ctx context.Context, bodies map[rules.EntityName][]byte, kind rules.EntityKind, e rules.ListEntry) error {
-	body, err := c.Get(ctx, admin.EntityPath(rules.EntityName{Kind: kind, Name: e.Name()}))
-	if IsNotFound(err) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	var stored rules.ListEntry
-	if err := c.Decode(body, &stored); err != nil || stored.Client == e.Client {
-		return err
-	}
-	hashed, _ := stored.Entity(kind)
-	bodies[hashed] = nil
-	stored.Client = e.Client
-	stored.Secret = e.Secret
-	name, body := stored.Entity(kind)
-	bodies[name] = body
-	return nil
 }

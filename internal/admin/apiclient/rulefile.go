@@ -20,6 +20,13 @@ func (c *Client) Apply(ctx context.Context, file *rules.Set, dryRun bool) (appli
 	return applied, err
 }
 
+// Diff returns the changes from the node's rules to those of a file.
+func (c *Client) Diff(ctx context.Context, file *rules.Set) ([]rules.Change, error) {
+	var diff admin.Diff
+	err := c.sendFile(ctx, Request{Path: admin.DiffPath}, file, &diff)
+	return diff.Changes, err
+}
+
 func (c *Client) sendFile(ctx context.Context, ask Request, file *rules.Set, result any) error {
 	c.ExtendTimeout(ruleFileTime)
 	ask.Level = 1

@@ -66,6 +66,9 @@ func (b *Book) now() time.Time { return time.Unix(0, b.clock.Now()) }
 // The methods that return rules as JSON or change them see only the cluster's rules.
 func (b *Book) Rules() *rules.Set { return b.rules.Set() }
 
+// SharedRules returns the cluster's rules, without what this node adds to them during a deploy.
+func (b *Book) SharedRules() *rules.Set { return b.rules.Shared() }
+
 // CountedAttributes implements backend.Local.
 func (b *Book) CountedAttributes() map[string]string { return b.Rules().CountedAttributes() }
 

@@ -10,6 +10,9 @@ import (
 
 // A rule file has keys where the cluster may have their hashes.
 
+// Compare returns the changes from the cluster's rules to those of a file. They name keys as the file does.
+func (b *Book) Compare(file *rules.Set) []rules.Change { return rules.Diff(b.namedAsIn(file), file) }
+
 // namedAsIn returns the cluster's rules with the keys of a file in the place of their hashes, so that the two can be
 // compared. The result has no key that is neither in the file nor readable in the cluster's rules.
 func (b *Book) namedAsIn(file *rules.Set) *rules.Set {
