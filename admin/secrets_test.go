@@ -162,7 +162,17 @@ var actionsWithAKey = []action{
 	{"GET /v1/clients/KEY", "", 200},
 	{"POST /v1/reset", `{"key":"KEY"}`, 200},
 	{"PUT /v1/client/KEY", `{}`, 404},
+
+	{"POST /v1/dry-run/apply", fileWithAKey, 200},
+	{"POST /v1/apply", fileWithAKey, 200}, // its warning is logged
+	{"POST /v1/apply", `{"tiers":{},"clients":{"KEY":{"tier":"none"}}}`, 400},
+	{"POST /v1/diff", fileWithAKey, 200},
+	{"POST /v1/explain", `{"key":"KEY"}`, 200},
+	{"POST /v1/unban", `{"entry":"client=KEY","rule_file":true,"visitor":true}`, 200},
+	{"POST /v1/unban", `{"entry":"KEY"}`, 400},
 }
+
+const fileWithAKey = `{"tiers":{},"clients":{"KEY":{"rules":[{"name":"all","unlimited":true}]}},"blocked":[{"client":"KEY"}]}`
 
 // reports take no key, and must show none.
 var reports = []string{

@@ -1364,19 +1364,60 @@ paths:
                   bans:
                     description: The bans of the entry, and of a network or account that covers it.
                     type: array
-                    items:
-                      type: object
-                      required: [entry, source]
-                      properties:
-                        entry: {description: The name of the entry., type: string}
-                        source: {description: Who has made the ban., type: string, enum: [manual, list, rule_file]}
-                        reason: {description: 'The reason, which is the name of a list.', type: string}
-                        until: {description: When the ban ends., type: string, format: date-time}
+                    items: {$ref: '#/components/schemas/Ban'}
         '400': {$ref: '#/components/responses/InvalidRules'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/unban:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: unban
+      tags: [Rules]
+      summary: End the ban of an entry, and say which bans remain
+      description: >-
+        Needs the same role as a DELETE of the entry. The bans of published lists remain. If there is no ban to end,
+        the status is 200, unless the request has `If-Match`.
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [entry]
+              properties:
+                entry: {description: 'The name of the entry, such as `account=acme`.', type: string}
+                rule_file: {description: 'Also lift the rule file''s ban, which would outlast one that was made by hand.', type: boolean}
+                reason: {description: Leave a ban alone that was made by hand for another reason., type: string}
+                visitor:
+                  description: Take an IP address for the visitor behind it, who may be counted and banned by a wider network.
+                  type: boolean
+            example: {entry: client=alice}
+      responses:
+        '200':
+          description: The result.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Unbanned'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/exempt:
@@ -4152,6 +4193,29 @@ components:
         regions: {$ref: '#/components/schemas/Regions'}
         blocked: {$ref: '#/components/schemas/List'}
         exempt: {$ref: '#/components/schemas/List'}
+
+    Ban:
+      description: One source's reason to deny the requests that match an entry of `blocked`.
+      type: object
+      required: [entry, source]
+      properties:
+        entry: {description: The name of the entry., type: string}
+        source: {description: Who has made the ban., type: string, enum: [manual, list, rule_file]}
+        reason: {description: 'The reason, which is the name of a list.', type: string}
+        until: {description: When the ban ends., type: string, format: date-time}
+
+    Unbanned:
+      description: Whether a ban has ended, and which bans remain.
+      type: object
+      required: [ended, bans]
+      properties:
+        ended: {description: False if the entry had no ban that the request could end., type: boolean}
+        bans: {description: The bans that the entry still has., type: array, items: {$ref: '#/components/schemas/Ban'}}
+        ip: {description: 'With `visitor`, the address or network of the visitor''s entry, if the asked address has none.', type: string}
+        still_blocked_by:
+          description: With `visitor`, the addresses and networks whose bans deny the visitor after its ban has ended.
+          type: array
+          items: {type: string}
 
     RuleFile:
       description: >-

@@ -148,6 +148,8 @@ func TestSchemasHaveTheFieldsOfTheirGoTypes(t *testing.T) {
 	for name, value := range map[string]any{
 		"AdminProblem":        adminapi.Refusal{},
 		"Applied":             rulebook.Applied{},
+		"Ban":                 adminapi.Ban{},
+		"Unbanned":            adminapi.Unbanned{},
 		"Begun":               adminapi.Begun{},
 		"Restored":            adminapi.RestoreReport{},
 		"Change":              status.Change{},

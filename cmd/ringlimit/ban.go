@@ -116,7 +116,7 @@ func blockName(e rules.ListEntry) rules.EntityName {
 
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	visitor := visitorToBan(cmd.Context(), node, entry)
-	entry.IP = cmp.Or(visitor.ownBan(), entry.IP)
+	entry.IP = cmp.Or(adminapi.OwnBan(&visitor.Lookup), entry.IP)
 	c.answerAsTyped(blockName(entry))
 	_, body := entry.Entity(rules.BlockedEntity)
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false

@@ -165,32 +165,16 @@ func (r *changedBlocks) addEntry(e rules.ListEntry) {
 // unbanEach ends the bans of the entries, and adds them to the result. With a reason, it ends only bans that have it.
 func unbanEach(ctx context.Context, node *apiclient.Client, entries []rules.ListEntry, reason string, result *changedBlocks) error {
 	for i, entry := range entries {
-		if err := unbanOne(ctx, node, entry, reason, result); err != nil {
+		unbanned, err := node.Unban(ctx, adminapi.UnbanRequest{Entry: entry.Name(), Reason: reason})
+		if err != nil {
 			return stoppedAt(i, entries, err)
 		}
-	}
-	return nil
-}
-
-func unbanOne(ctx context.Context, node *apiclient.Client, entry rules.ListEntry, reason string, result *changedBlocks) error {
-	if reason != "" {
-		ban, exists, err := manualBan(ctx, node, entry)
-		if err != nil || exists && !hasReason(ban, reason) {
-			return err
+		if unbanned.Ended {
+			result.Removed++
 		}
-	}
-	answer, err := node.Unblock(ctx, entry, false)
-	_, isInList := errors.AsType[*apiclient.InListError](err)
-	switch {
-	case err == nil:
-		result.Removed++
-	case isInList || errors.Is(err, apiclient.ErrOnlyInRuleFile):
-		result.StillBlocked++
-	case !apiclient.IsNotFound(err):
-		return err
-	}
-	if answer.RuleFileUntil != "" || len(answer.PublishedLists) > 0 {
-		result.StillBlocked++
+		if len(unbanned.Bans) > 0 && !adminapi.HasSource(unbanned.Bans, adminapi.ManualBan) {
+			result.StillBlocked++
+		}
 	}
 	return nil
 }

@@ -44,6 +44,7 @@ func runScripts(t *testing.T, dir string) {
 		RequireUniqueNames: true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("EXAMPLES", examples)
+			env.Setenv("RELEASED", *released)
 			env.Values[processes{}] = map[string]*background{}
 			return nil
 		},

@@ -74,7 +74,7 @@ func TestANewRouteSaysToUpgradeWhateverTheRole(t *testing.T) {
 		}))
 		for _, line := range []string{
 			"rules put --all " + file, "rules put --all --dry-run " + file, "rules diff " + file,
-			"rules explain --key a", "rules explain --domain edge --descriptor a=b",
+			"rules explain --key a", "rules explain --domain edge --descriptor a=b", "unban a",
 		} {
 			code, stderr := runAt(t, line+" --admin", node.URL)
 			if code != exitError || !strings.Contains(stderr, "upgrade the nodes") {

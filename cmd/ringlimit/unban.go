@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -59,7 +58,6 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 			if err != nil {
 				return err
 			}
-			c.answerAsTyped(blockName(entry))
 			return c.deleteBlock(cmd, node, entry, liftFile)
 		},
 	}
@@ -83,53 +81,29 @@ type unblocking struct {
 }
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
-	typed := entry
-	a, err := node.Unblock(cmd.Context(), entry, liftFile)
-	if apiclient.IsNotFound(err) {
-		entry.IP = cmp.Or(lookUpVisitor(cmd.Context(), node, typed).ownBan(), typed.IP)
-	}
-	if entry != typed {
-		a, err = node.Unblock(cmd.Context(), entry, liftFile)
-	}
+	unbanned, err := node.Unban(cmd.Context(), adminapi.UnbanRequest{Entry: entry.Name(), RuleFile: liftFile, Visitor: true})
 	c.warnUnlessStored(node.Confirmation())
-	if errors.Is(err, apiclient.ErrOnlyInRuleFile) {
-		return fmt.Errorf("%s: %w; to lift it, remove it from the file or add --rule-file", subjectOf(entry), err)
-	}
-	if inList, ok := errors.AsType[*apiclient.InListError](err); ok {
-		return fmt.Errorf("%s: %w; to end that ban until the list is loaded again, add --reason %q", entry.IP, err, inList.List)
-	}
-	if apiclient.IsNotFound(err) {
-		return errNotListed(entry)
-	}
 	if err != nil {
 		return err
 	}
-	result := unblocking{deletion: deletion{blockName(entry).String(), true, a.RuleFileUntil, a.PublishedLists, node.Confirmation()}}
-	var causes []string
-	if entry.IP != "" {
-		causes = otherSources(node.OwnBans(cmd.Context(), entry))
+	entry.IP = cmp.Or(unbanned.IP, entry.IP)
+	ruleFileUntil, lists := adminapi.OtherSources(unbanned.Bans)
+	switch {
+	case unbanned.Ended:
+	case len(lists) > 0:
+		return fmt.Errorf("%s: is blocked by the published list %q; to end that ban until the list is loaded again, add --reason %[2]q", entry.IP, lists[0])
+	case ruleFileUntil != "":
+		return fmt.Errorf("%s: only the rule file's ban remains; to lift it, remove it from the file or add --rule-file", subjectOf(entry))
+	default:
+		return errNotListed(entry)
 	}
-	if a.RuleFileUntil != "" && len(causes) == 0 {
-		causes = append(causes, ruleFileUntil(a.RuleFileUntil))
-	}
-	if entry.IP != "" {
-		remaining, err := node.BansAround(cmd.Context(), entry)
-		if err != nil {
-			fmt.Fprintln(c.stderr, "warning: cannot tell whether a wider network is banned too:", err)
-		}
-		for _, ip := range networksOf(remaining) {
-			result.StillBlockedBy = append(result.StillBlockedBy, ip)
-			if ip != entry.IP {
-				causes = append(causes, ip)
-			}
-		}
-	}
-	for _, ip := range lookUpVisitor(cmd.Context(), node, typed).bannedNetworks() {
-		if !slices.Contains(result.StillBlockedBy, ip) {
-			result.StillBlockedBy = append(result.StillBlockedBy, ip)
+	causes := otherSources(unbanned.Bans)
+	for _, ip := range unbanned.StillBlockedBy {
+		if ip != entry.IP {
 			causes = append(causes, ip)
 		}
 	}
+	result := unblocking{deletion{blockName(entry).String(), true, ruleFileUntil, lists, node.Confirmation()}, unbanned.StillBlockedBy}
 	return c.out.print(result, func(w io.Writer) {
 		if len(causes) == 0 {
 			fmt.Fprintln(w, "unbanned", subjectOf(entry))
@@ -137,18 +111,6 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 		}
 		fmt.Fprintf(w, "ended the ban of %s, but it is still banned by %s\n", subjectOf(entry), strings.Join(causes, " and "))
 	})
-}
-
-// networksOf returns the addresses and networks of the bans that have no other field, sorted.
-func networksOf(bans []adminapi.Ban) (networks []string) {
-	for _, ban := range bans {
-		ip, hasIP := strings.CutPrefix(ban.Entry, "ip=")
-		if hasIP && ban.Entry == (rules.ListEntry{IP: ip}).Name() {
-			networks = append(networks, ip)
-		}
-	}
-	slices.Sort(networks)
-	return slices.Compact(networks)
 }
 
 // errNotListed explains that unban found no entry, and names the other blocks that may deny the client.

@@ -107,6 +107,7 @@ func (s *server) routes() map[string]http.Handler {
 		exemptPath:      get(s.listExempt),
 		bansPath:        get(s.listBans),
 		BanPreviewPath:  post(s.previewBan),
+		UnbanPath:       post(s.unban),
 		RaisesPath:      get(s.listRaises),
 		ApplyPath:       post(s.applyFile),
 		DryRunApplyPath: post(s.applyFile),

@@ -37,6 +37,11 @@ func bansOf(n *node.Node, name rules.EntityName) (bans []Ban) {
 	return bans
 }
 
+// HasSource reports whether any of the bans comes from a source, such as [ManualBan].
+func HasSource(bans []Ban, source string) bool {
+	return slices.ContainsFunc(bans, func(ban Ban) bool { return ban.Source == source })
+}
+
 // OtherSources sums up the bans of one entry that were not made by hand. ruleFileUntil is empty, or a value of
 // [RuleFileUntilHeader]. lists has the names of published lists.
 func OtherSources(bans []Ban) (ruleFileUntil string, lists []string) {

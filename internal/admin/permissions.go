@@ -79,6 +79,7 @@ var permissions = map[route]permission{
 	{http.MethodPatch, clientsPath}:  helping,
 	{http.MethodPatch, accountsPath}: helping,
 
+	{http.MethodPost, UnbanPath}:       helping, // and what a DELETE of the entry needs
 	{http.MethodPost, lookupResetPath}: helping,
 	{http.MethodPost, resetPath}:       helping,
 	{http.MethodPost, ConfirmPath}:     {role: access.RoleSupport},

@@ -51,6 +51,7 @@ var allRoutes = map[string]grants{
 	"/v1/usage/all":    {read: "GET HEAD POST"},
 	"/v1/reset":        {support: "POST", dashboard: true},
 	"/v1/lookup/reset": {support: "POST", dashboard: true},
+	"/v1/unban":        {support: "POST", dashboard: true},
 	"/v1/confirm":      {support: "POST"},
 
 	"/v1/bans":            {local: "GET HEAD", dashboard: true},

@@ -29,19 +29,18 @@ func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (ch
 	return changed, err
 }
 
-// BansAround returns the active bans of an entry of blocked, and those of the wider entries that cover it.
-func (c *Client) BansAround(ctx context.Context, entry rules.ListEntry) ([]admin.Ban, error) {
-	body, err := c.Post(ctx, admin.BanPreviewPath, admin.BanRequest{Action: admin.UnblockAction, Entry: entry.Name()})
-	if err != nil {
-		return nil, err
+// Unban ends the ban of one entry of blocked.
+func (c *Client) Unban(ctx context.Context, asked admin.UnbanRequest) (result admin.Unbanned, err error) {
+	if asked.Visitor {
+		c.ExtendTimeout(blockChangeTime) // the node may search the cluster for the visitor
 	}
-	var preview admin.BanPreview
-	err = c.Decode(body, &preview)
-	return preview.Bans, err
+	err = c.call(ctx, Request{Path: admin.UnbanPath, IsChange: true, Level: 1}, asked, &result)
+	return result, err
 }
 
 // OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
 func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []admin.Ban {
-	bans, _ := c.BansAround(ctx, entry)
-	return slices.DeleteFunc(bans, func(ban admin.Ban) bool { return ban.Entry != entry.Name() })
+	var preview admin.BanPreview
+	_ = c.call(ctx, Request{Path: admin.BanPreviewPath}, admin.BanRequest{Action: admin.UnblockAction, Entry: entry.Name()}, &preview)
+	return slices.DeleteFunc(preview.Bans, func(ban admin.Ban) bool { return ban.Entry != entry.Name() })
 }

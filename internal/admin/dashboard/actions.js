@@ -241,17 +241,16 @@ export function ban(customer) {
  * @returns {Action}
  */
 export function unban(active) {
-  /** @param {string} collection */
-  const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
   return {
     title: `Lift the ban of ${[active.client, active.account, active.ip, active.route].filter(Boolean).join(", ")}`,
     confirm: "Unban",
     done: "The ban was lifted.",
     async preview() {
       const preview = await previewBan({action: "unblock", entry: active.entry});
-      if (preview.possible) await remove("dry-run/blocked"); // the user may lack the role
+      // The user may lack the role.
+      if (preview.possible) await ask("DELETE", pathOf("dry-run/blocked", active.entry), undefined, ifUnchanged(active));
       return preview;
     },
-    apply: () => remove("blocked"),
+    apply: () => ask("POST", "v1/unban", {entry: active.entry}, ifUnchanged(active)),
   };
 }
