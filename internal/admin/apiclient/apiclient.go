@@ -73,6 +73,20 @@ func (c *Client) Post(ctx context.Context, path string, v any) ([]byte, error) {
 	return a.Body, err
 }
 
+// call sends a request with asked as its JSON, and decodes the response into result. The default method is POST.
+func (c *Client) call(ctx context.Context, ask Request, asked, result any) (err error) {
+	ask.Method = cmp.Or(ask.Method, http.MethodPost)
+	ask.Body, err = json.Marshal(asked)
+	if err != nil {
+		return err
+	}
+	response, err := c.Send(ctx, ask)
+	if err != nil {
+		return err
+	}
+	return c.Decode(response.Body, result)
+}
+
 // Request is a request to a node.
 type Request struct {
 	Method, Path string

@@ -2,7 +2,6 @@ package apiclient
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
@@ -16,16 +15,8 @@ const blockChangeTime = time.Minute
 
 // ChangeBlocks blocks or unblocks many addresses in one change.
 func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (changed admin.ChangedBlocks, err error) {
-	body, err := json.Marshal(change)
-	if err != nil {
-		return changed, err
-	}
 	c.ExtendTimeout(blockChangeTime)
-	response, err := c.Send(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked", Body: body})
-	if err != nil {
-		return changed, err
-	}
-	err = c.Decode(response.Body, &changed)
+	err = c.call(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked"}, change, &changed)
 	return changed, err
 }
 

@@ -2,9 +2,8 @@ package apiclient
 
 import (
 	"context"
+	"encoding/json"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
@@ -35,18 +34,18 @@ func (c *Client) sendFile(ctx context.Context, ask Request, file *rules.Set, res
 
 // fileJSON is a rule file in the form of GET /v1/limits.
 type fileJSON struct {
-	Tiers    map[string]jsontext.Value `json:"tiers"`
-	Accounts map[string]jsontext.Value `json:"accounts,omitempty"`
-	Clients  map[string]jsontext.Value `json:"clients"` // a file that has nothing but an empty tiers would be refused
-	Domains  map[string]jsontext.Value `json:"domains,omitempty"`
-	Regions  jsontext.Value            `json:"regions,omitzero"`
-	Blocked  []jsontext.Value          `json:"blocked,omitempty"`
-	Exempt   []jsontext.Value          `json:"exempt,omitempty"`
+	Tiers    map[string]json.RawMessage `json:"tiers"`
+	Accounts map[string]json.RawMessage `json:"accounts,omitempty"`
+	Clients  map[string]json.RawMessage `json:"clients"` // a file that has nothing but an empty tiers would be refused
+	Domains  map[string]json.RawMessage `json:"domains,omitempty"`
+	Regions  json.RawMessage            `json:"regions,omitzero"`
+	Blocked  []json.RawMessage          `json:"blocked,omitempty"`
+	Exempt   []json.RawMessage          `json:"exempt,omitempty"`
 }
 
 // fileJSONOf differs from [rules.Set.LimitsJSON] in that it keeps secret: false.
 func fileJSONOf(file *rules.Set) fileJSON {
-	type byName = map[string]jsontext.Value
+	type byName = map[string]json.RawMessage
 	f := fileJSON{Tiers: byName{}, Accounts: byName{}, Clients: byName{}, Domains: byName{}}
 	for name := range file.Entities() {
 		body := rulebook.RequestBody(file, name)

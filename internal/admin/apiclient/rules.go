@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -34,7 +32,7 @@ func (c *Client) Rules(ctx context.Context) (*rules.Set, error) {
 // bodies returns the entities as they were sent, so that a field of a later version is noticed.
 func (f *fileJSON) bodies() map[rules.EntityName][]byte {
 	bodies := map[rules.EntityName][]byte{}
-	for kind, section := range map[rules.EntityKind]map[string]jsontext.Value{
+	for kind, section := range map[rules.EntityKind]map[string]json.RawMessage{
 		rules.TierEntity: f.Tiers, rules.AccountEntity: f.Accounts, rules.ClientEntity: f.Clients, rules.DomainEntity: f.Domains,
 	} {
 		for name, body := range section {
@@ -44,7 +42,7 @@ func (f *fileJSON) bodies() map[rules.EntityName][]byte {
 	if f.Regions != nil {
 		bodies[rules.EntityName{Kind: rules.RegionsEntity, Name: rules.RegionList}] = f.Regions
 	}
-	for kind, list := range map[rules.EntityKind][]jsontext.Value{rules.BlockedEntity: f.Blocked, rules.ExemptEntity: f.Exempt} {
+	for kind, list := range map[rules.EntityKind][]json.RawMessage{rules.BlockedEntity: f.Blocked, rules.ExemptEntity: f.Exempt} {
 		for _, body := range list {
 			var entry rules.ListEntry
 			_ = json.Unmarshal(body, &entry) // compiling it reports what is wrong
