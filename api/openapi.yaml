@@ -20,8 +20,9 @@ info:
     - Every `GET` operation also accepts `HEAD`. Operations marked `x-any-method` accept all methods.
     - An unknown path gets status 404. An unsupported method gets status 405 and an `Allow` header. Both responses
       have a `Problem` body. Request headers over 256 KiB get status 431.
-    - Every response of the admin API has the headers `Ringlimit-Ipv6-Prefix` and `X-Content-Type-Options`. It also has
-      `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under `components.headers`.
+    - Every response of the admin API has the headers `Ringlimit-Admin-Level`, `Ringlimit-Ipv6-Prefix` and
+      `X-Content-Type-Options`. It also has `Ringlimit-Ignore-Path-Case` if that setting is on. They are described under
+      `components.headers`.
     - Tokens are required only if the node is configured with them. A node can also accept TLS client certificates.
       See docs/reference/security.md.
 
@@ -1363,19 +1364,60 @@ paths:
                   bans:
                     description: The bans of the entry, and of a network or account that covers it.
                     type: array
-                    items:
-                      type: object
-                      required: [entry, source]
-                      properties:
-                        entry: {description: The name of the entry., type: string}
-                        source: {description: Who has made the ban., type: string, enum: [manual, list, rule_file]}
-                        reason: {description: 'The reason, which is the name of a list.', type: string}
-                        until: {description: When the ban ends., type: string, format: date-time}
+                    items: {$ref: '#/components/schemas/Ban'}
         '400': {$ref: '#/components/responses/InvalidRules'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/unban:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: unban
+      tags: [Rules]
+      summary: End the ban of an entry, and say which bans remain
+      description: >-
+        Needs the same role as a DELETE of the entry. The bans of published lists remain. If there is no ban to end,
+        the status is 200, unless the request has `If-Match`.
+      security: [{}, {adminToken: []}, {session: []}]
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [entry]
+              properties:
+                entry: {description: 'The name of the entry, such as `account=acme`.', type: string}
+                rule_file: {description: 'Also lift the rule file''s ban, which would outlast one that was made by hand.', type: boolean}
+                reason: {description: Leave a ban alone that was made by hand for another reason., type: string}
+                visitor:
+                  description: Take an IP address for the visitor behind it, who may be counted and banned by a wider network.
+                  type: boolean
+            example: {entry: client=alice}
+      responses:
+        '200':
+          description: The result.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Unbanned'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/exempt:
@@ -1747,6 +1789,161 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '412': {$ref: '#/components/responses/PreconditionFailed'}
         '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/apply:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: applyRules
+      tags: [Rules]
+      summary: Write all items of a rule file, or none
+      description: |
+        Writes the items that differ from the active rules, in one change. It deletes nothing, shortens no ban, and skips
+        expired entries. If the node refuses an item, nothing changes. The token needs the role `full`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: What was written.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Ringlimit-Unconfirmed: {$ref: '#/components/headers/Ringlimit-Unconfirmed'}
+            Ringlimit-Unreached-Nodes: {$ref: '#/components/headers/Ringlimit-Unreached-Nodes'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Applied'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '500': {$ref: '#/components/responses/NotSaved'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+
+  /v1/dry-run/apply:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: tryRules
+      tags: [Rules]
+      summary: Try a rule file without changing anything
+      description: Makes all the checks of `POST /v1/apply`. The token needs only the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: What would be written.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Applied'}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/TooManyRules'}
+
+  /v1/diff:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: diffRules
+      tags: [Rules]
+      summary: Compare a rule file with the active rules
+      description: Changes nothing. The token needs the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RuleFile'}
+      responses:
+        '200':
+          description: The changes from the active rules to the file. A hidden key is named only if the file has that key.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [changes]
+                properties:
+                  changes:
+                    description: One item for each difference.
+                    type: array
+                    items:
+                      type: object
+                      required: [entity]
+                      properties:
+                        entity: {description: 'What differs, such as `tier/free`.', type: string}
+                        rule: {description: The name of the rule that differs., type: string}
+                        field: {description: The field that differs., type: string}
+                        from: {description: The active value as JSON. It is absent if only the file has a value., type: string}
+                        to: {description: The file's value as JSON. It is absent if the file has none., type: string}
+        '400': {$ref: '#/components/responses/InvalidRules'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+
+  /v1/explain:
+    servers: [{url: 'http://127.0.0.1:7704', description: The admin port}]
+    post:
+      operationId: explainRules
+      tags: [Rules]
+      summary: Say which rules apply to a request, and why
+      description: >-
+        Counts nothing. It is a POST so that a key stays out of URLs. With `domain` and `descriptors`, it explains one of
+        Envoy's calls, and ignores the other fields. The token needs the role `read`.
+      security: [{}, {adminToken: []}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ExplainRequest'}
+            example: {key: alice, route: POST /v1/charges}
+      responses:
+        '200':
+          description: The explanation. For a domain it has only `descriptors`.
+          headers:
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  tier: {description: The tier of the request., type: string}
+                  client: {description: The key or network of the client's entry., type: string}
+                  account: {description: The account of the request., type: string}
+                  account_tier: {description: The tier of the rules that count by account., type: string}
+                  rules: {description: All rules that were considered., type: array, items: {$ref: '#/components/schemas/RuleExplanation'}}
+                  descriptors:
+                    description: One result for each descriptor.
+                    type: array
+                    items:
+                      type: object
+                      required: [descriptor, entry, outcome]
+                      properties:
+                        descriptor: {description: The descriptor as it was sent., type: string}
+                        entry: {description: The last entry of the domain that it has reached., type: string}
+                        rate_limit: {$ref: '#/components/schemas/DescriptorLimit'}
+                        outcome: {description: 'Why a limit does or does not apply, as text for people.', type: string}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '415': {$ref: '#/components/responses/UnsupportedMediaType'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
   /v1/dry-run/{resource}:
@@ -2566,6 +2763,9 @@ components:
     Content-Location:
       description: The path of the resource in the body.
       schema: {type: string}
+    Ringlimit-Admin-Level:
+      description: A number that grows with each release that adds routes to the admin API. Version 0.9.0 does not send it.
+      schema: {type: integer, minimum: 1}
     Ringlimit-Ipv6-Prefix:
       description: How many leading bits of an IPv6 address identify a client on this node.
       schema: {type: integer, minimum: 1, maximum: 128}
@@ -2767,7 +2967,7 @@ components:
       description: >-
         The body is too large. The HTTP API accepts 64 KiB, but 256 KiB for `/v1/renew` and 4 MiB for `/v1/checks`,
         `/v1/reserves`, `/v1/settles` and `/v1/acquire`.
-        The admin API accepts 1 MiB, but 12 MiB for a domain.
+        The admin API accepts 1 MiB, but 12 MiB for a domain. A rule file may have 64 MiB, or 256 MiB with the role `full`.
       headers:
         Cache-Control: {$ref: '#/components/headers/Cache-Control'}
       content:
@@ -3659,6 +3859,21 @@ components:
               description: The ID for `/v1/settle` and `/v1/renew`. Present if the request is allowed and is not a peek.
               type: string
 
+    ExplainRequest:
+      description: A check, or one of Envoy's calls.
+      type: object
+      additionalProperties: false
+      properties:
+        key: {description: The client's key. It may be absent if `attributes` has an account., type: string}
+        literal: {description: 'Take the key as written, even if it looks like an IP address.', type: boolean}
+        ip: {description: The client's IP address., type: string}
+        tier: {description: The tier that the request names., type: string}
+        route: {description: 'The route, such as `POST /v1/charges`.', type: string}
+        attributes: {description: The attributes of the request., type: object, additionalProperties: {type: string}}
+        ignore_path_case: {description: 'Ignore the letter case of paths, even if the node does not.', type: boolean}
+        domain: {description: The domain of Envoy's call., type: string}
+        descriptors: {description: 'Its descriptors, each written like `plan=free,user=ann`.', type: array, items: {type: string}}
+
     RuleExplanation:
       description: Whether one rule applies to a request, and why.
       type: object
@@ -3978,6 +4193,49 @@ components:
         regions: {$ref: '#/components/schemas/Regions'}
         blocked: {$ref: '#/components/schemas/List'}
         exempt: {$ref: '#/components/schemas/List'}
+
+    Ban:
+      description: One source's reason to deny the requests that match an entry of `blocked`.
+      type: object
+      required: [entry, source]
+      properties:
+        entry: {description: The name of the entry., type: string}
+        source: {description: Who has made the ban., type: string, enum: [manual, list, rule_file]}
+        reason: {description: 'The reason, which is the name of a list.', type: string}
+        until: {description: When the ban ends., type: string, format: date-time}
+
+    Unbanned:
+      description: Whether a ban has ended, and which bans remain.
+      type: object
+      required: [ended, bans]
+      properties:
+        ended: {description: False if the entry had no ban that the request could end., type: boolean}
+        bans: {description: The bans that the entry still has., type: array, items: {$ref: '#/components/schemas/Ban'}}
+        ip: {description: 'With `visitor`, the address or network of the visitor''s entry, if the asked address has none.', type: string}
+        still_blocked_by:
+          description: With `visitor`, the addresses and networks whose bans deny the visitor after its ban has ended.
+          type: array
+          items: {type: string}
+
+    RuleFile:
+      description: >-
+        A rule file in JSON; see docs/reference/rules.md. The response to `GET /v1/limits` is one. It may have a key
+        where the cluster has that key's hash.
+      type: object
+      example: {tiers: {free: [{name: global, algorithm: token_bucket, limit: 500, window: 60s}]}, clients: {alice: {tier: free}}}
+
+    Applied:
+      description: The result of applying a rule file. It names keys as the file does, except those that the file calls secret.
+      type: object
+      required: [written, unchanged, skipped, kept]
+      properties:
+        written: {description: 'The items that differ, such as `tier/free`.', type: array, items: {type: string}}
+        unchanged: {description: How many items the cluster already had., type: integer}
+        skipped: {description: 'How many list entries have expired, or would shorten a ban.', type: integer}
+        kept: {description: How many active items the file lacks., type: integer}
+        dry_run: {description: Nothing was changed., type: boolean}
+        effects: {description: How the limits of customers change., type: array, items: {type: string}}
+        warnings: {description: Consequences that may be unintended., type: array, items: {type: string}}
 
     List:
       description: The entries of the list `blocked` or `exempt`. It may include entries that have ended.

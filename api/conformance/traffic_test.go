@@ -32,6 +32,7 @@ func TestRealTrafficMatchesTheDescription(t *testing.T) {
 	c.gateways(n)
 	c.ruleChanges(n)
 	c.patchesAndDryRuns(n)
+	c.ruleFiles(n)
 	c.cluster(n)
 	c.diagnostics(n)
 	c.withoutRoomForHolds()
@@ -228,6 +229,12 @@ func (c *checker) ruleChanges(n *node) {
 	c.expect(n, 400, admin("POST", "/v1/preview/blocked", `{"action":"block","entry":"alice"}`))
 	c.expectText(n, 200, admin("GET", "/v1/bans", ""), `"entry":"ip=198.51.100.1"`, `"etag"`, `"published":1`)
 	c.expect(n, 400, admin("GET", "/v1/bans?max=many", ""))
+	c.expect(n, 201, admin("PUT", "/v1/blocked/ip=198.51.100.2", `{}`))
+	unban := admin("POST", "/v1/unban", `{"entry":"ip=198.51.100.2","visitor":true}`)
+	c.expect(n, 412, unban.with("If-Match", `"outdated"`))
+	c.expectText(n, 200, unban, `"ended":true`, `"still_blocked_by":["198.51.100.0/28"]`)
+	c.expect(n, 404, unban.with("If-Match", `"outdated"`))
+	c.expectText(n, 200, admin("POST", "/v1/unban", `{"entry":"ip=198.51.100.0/28"}`), `"ended":false`, `"source":"list"`)
 	c.conditionalReads(n, "/v1/blocked")
 	c.conditionalReads(n, "/v1/exempt")
 	c.expectText(n, 200, admin("GET", "/v1/raises", ""), `"etag"`, `"total":1`)
@@ -270,6 +277,15 @@ func (c *checker) conditionalReads(n *node, path string) {
 	c.expect(n, 412, get.with("If-Match", `"outdated"`))
 	c.expect(n, 206, get.with("Range", "bytes=0-3"))
 	c.expect(n, 416, get.with("Range", "bytes=1000000-"))
+}
+
+func (c *checker) ruleFiles(n *node) {
+	const file = `{"tiers":{"from-a-file":[]},"clients":{"frank":{"tier":"from-a-file"}}}`
+	c.expectText(n, 200, admin("POST", "/v1/dry-run/apply", file), `"dry_run":true`, `"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/diff", file), `"entity":"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/apply", file), `"client/frank"`)
+	c.expectText(n, 200, admin("POST", "/v1/explain", `{"key":"frank","attributes":{"account":"acme"}}`), `"client":"frank"`, `"applies":true`)
+	c.expectText(n, 200, admin("POST", "/v1/explain", `{"domain":"resets","descriptors":["user=ann"]}`), `"rate_limit"`)
 }
 
 func (c *checker) cluster(n *node) {
@@ -407,6 +423,8 @@ func maxBodyBytes(r request) int {
 	switch {
 	case strings.HasPrefix(r.path, "/v1/domains/"), r.path == "/v1/blocked":
 		return 12 << 20
+	case slices.Contains([]string{"/v1/apply", "/v1/dry-run/apply", "/v1/diff"}, r.path):
+		return 256 << 20
 	case r.port == adminPort:
 		return 1 << 20
 	case slices.Contains([]string{"/v1/checks", "/v1/reserves", "/v1/settles", "/v1/acquire"}, r.path):
@@ -485,7 +503,7 @@ func notProvoked(o outcome) bool {
 	case 409: // this needs other callers that keep changing the account
 		return o.operationID == "patchAccount"
 	case 503: // these need a node that is starting, a second node that is silent, or a caller that has hung up
-		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
+		return strings.HasPrefix(o.operationID, "get") || slices.Contains([]string{"begin", "restoreBackup", "previewRestore", "previewBan", "tryRules", "diffRules", "explainRules", "confirmRules", "settle", "renew", "checkBatch"}, o.operationID)
 	}
 	return false
 }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -88,7 +88,7 @@ type state struct {
 
 	Warnings []string `json:"warnings,omitempty"`
 
-	adminfront.Confirmation
+	adminapi.Confirmation
 }
 
 func (c *command) getRules() *cobra.Command {
@@ -118,9 +118,9 @@ Envoy domain, the output is valid input for "ringlimit rules put". The version o
 			}
 			n := of.name()
 			if n.Kind.IsList() || n.Kind == rules.AccountEntity {
-				return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &oneLineEntry{})
+				return c.showRules(cmd, node, adminapi.EntityPath(n), n.String(), &oneLineEntry{})
 			}
-			return c.showRules(cmd, node, apiclient.EntityPath(n), n.String(), &entry{})
+			return c.showRules(cmd, node, adminapi.EntityPath(n), n.String(), &entry{})
 		},
 	}
 	admin.bind(cmd.Flags(), c.env)

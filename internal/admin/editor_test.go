@@ -7,7 +7,6 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
@@ -23,7 +22,9 @@ func TestAuditOfWhatCannotBeRead(t *testing.T) {
 		if is != "" {
 			written.Is = []byte(is)
 		}
-		e.logWrite(new(rules.Set), new(rules.Set), adminfront.Write{Entity: adminfront.Entity{Kind: adminfront.Tier, Name: "free"}, Author: adminfront.Author{Address: "x", Token: true}}, written)
+		change := Change{Entity: rules.EntityName{Kind: rules.TierEntity, Name: "free"}}
+		change.Author = Author{Address: "x", Token: true}.String()
+		e.logWrite(new(rules.Set), new(rules.Set), change, written)
 		var line map[string]string
 		err := json.Unmarshal(log.Bytes(), &line) // fails for two lines
 		delete(line, "time")

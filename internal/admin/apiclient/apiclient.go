@@ -20,7 +20,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -38,11 +37,7 @@ type Client struct {
 
 	http *http.Client
 
-	// These are learned from the headers of responses.
-	ignorePathCase bool // the node ignores the letter case of paths
-	ipv6Prefix     int  // the node's IPv6 prefix length; 0: unknown
-
-	confirmation adminfront.Confirmation
+	confirmation admin.Confirmation
 }
 
 // New returns a client for a base URL, such as http://127.0.0.1:7704. cfg may be nil.
@@ -78,13 +73,29 @@ func (c *Client) Post(ctx context.Context, path string, v any) ([]byte, error) {
 	return a.Body, err
 }
 
+// call sends a request with asked as its JSON, and decodes the response into result. The default method is POST.
+func (c *Client) call(ctx context.Context, ask Request, asked, result any) (err error) {
+	ask.Method = cmp.Or(ask.Method, http.MethodPost)
+	ask.Body, err = json.Marshal(asked)
+	if err != nil {
+		return err
+	}
+	response, err := c.Send(ctx, ask)
+	if err != nil {
+		return err
+	}
+	return c.Decode(response.Body, result)
+}
+
 // Request is a request to a node.
 type Request struct {
 	Method, Path string
 	Body         []byte // JSON, or nil
 	IfMatch      string // the header If-Match; optional
 	IfAbsent     bool   // send If-None-Match: *
-	DryRun       bool   // only try the change of an entity; the response is an [adminfront.Outcome]
+	DryRun       bool   // only try the change of an entity; the response is an [admin.Outcome]
+	IsChange     bool   // the request changes something, although it is a POST
+	Level        int    // the [admin.Level] that has added the route
 }
 
 // Response is a successful response.
@@ -94,22 +105,17 @@ type Response struct {
 	ETag     string // without quotes; may be empty
 	Location string // the path of the result, if it differs from the requested path
 
-	RuleFileUntil  string   // see adminfront.RuleFileUntilHeader
-	PublishedLists []string // see adminfront.PublishedListsHeader
+	RuleFileUntil  string   // see admin.RuleFileUntilHeader
+	PublishedLists []string // see admin.PublishedListsHeader
 
-	Warnings []string // about a PUT or DELETE; see adminfront.WarningHeader
+	Warnings []string // about a PUT or DELETE; see admin.WarningHeader
 }
 
 // Send sends a request. If the node refuses it with an explanation, the error is an [*Error].
 func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 	defer c.http.CloseIdleConnections() // most commands send few requests
-	return c.exchange(ctx, ask)
-}
-
-// exchange is like Send, but leaves the connection open for the next request.
-func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	if ask.DryRun {
-		ask.Path = adminfront.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
+		ask.Path = admin.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
 	req, err := c.newRequest(ctx, ask)
 	if err != nil {
@@ -118,7 +124,7 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 	var connected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	resp, err := c.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
-	isChange := ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
+	isChange := ask.IsChange || ask.Method == http.MethodPut || ask.Method == http.MethodPatch || ask.Method == http.MethodDelete
 	if err != nil && isChange && !ask.DryRun && connected.Load() {
 		return Response{}, fmt.Errorf("%s did not answer, so the change may have been made, or may still be made: %w", c.Base, withoutURL(err))
 	}
@@ -126,45 +132,32 @@ func (c *Client) exchange(ctx context.Context, ask Request) (Response, error) {
 		return Response{}, fmt.Errorf("cannot connect to %s: %w", c.Base, connectionError(err))
 	}
 	defer resp.Body.Close()
-	c.noteConfirmation(adminfront.ConfirmationIn(resp.Header))
-	c.ignorePathCase = c.ignorePathCase || resp.Header.Get(adminfront.IgnorePathCaseHeader) != ""
-	c.ipv6Prefix, _ = strconv.Atoi(resp.Header.Get(adminfront.IPv6PrefixHeader))
+	c.noteConfirmation(admin.ConfirmationIn(resp.Header))
 	body, err := textfile.ReadAll(resp.Body, c.Base+ask.Path, maxResponseBytes)
 	switch {
 	case err != nil:
 		return Response{}, err
+	case lacksLevel(resp.Header, ask.Level):
+		return Response{}, c.tooOld()
 	case !isResult(ask, resp):
 		return Response{}, c.refusal(resp, body)
 	}
-	tag := cmp.Or(resp.Header.Get(adminfront.WrittenETag), resp.Header.Get("ETag")) // a GET has only ETag
+	tag := cmp.Or(resp.Header.Get(admin.WrittenETag), resp.Header.Get("ETag")) // a GET has only ETag
 	return Response{
 		Status:         resp.StatusCode,
 		Body:           body,
 		ETag:           strings.Trim(tag, `"`),
 		Location:       resp.Header.Get("Content-Location"),
-		RuleFileUntil:  resp.Header.Get(adminfront.RuleFileUntilHeader),
+		RuleFileUntil:  resp.Header.Get(admin.RuleFileUntilHeader),
 		PublishedLists: publishedListsIn(resp.Header),
-		Warnings:       adminfront.WarningsIn(resp.Header),
+		Warnings:       admin.WarningsIn(resp.Header),
 	}, nil
 }
 
 // Confirmation sums up the responses to all changes that the client has made.
-func (c *Client) Confirmation() adminfront.Confirmation { return c.confirmation }
+func (c *Client) Confirmation() admin.Confirmation { return c.confirmation }
 
-// Confirm asks the node to wait until the members have stored its rules, and adds the answer to [Client.Confirmation].
-// It is for commands that find nothing to change, because they may be repeating an unconfirmed change. A refusal is
-// not an error, because such a command needs no permission to write.
-func (c *Client) Confirm(ctx context.Context) error {
-	_, err := c.Post(ctx, adminfront.ConfirmPath, struct{}{})
-	if _, refused := errors.AsType[*Error](err); refused || errors.Is(err, errNeedsToken) {
-		return nil
-	}
-	return err
-}
-
-var errNeedsToken = errors.New("needs a valid token")
-
-func (c *Client) noteConfirmation(next adminfront.Confirmation) {
+func (c *Client) noteConfirmation(next admin.Confirmation) {
 	all := &c.confirmation
 	all.Unconfirmed = all.Unconfirmed || next.Unconfirmed
 	for _, name := range next.UnreachedNodes {
@@ -174,13 +167,24 @@ func (c *Client) noteConfirmation(next adminfront.Confirmation) {
 	}
 }
 
+// lacksLevel reports whether a response comes from an admin port that is older than the given [admin.Level].
+func lacksLevel(h http.Header, needed int) bool {
+	level, _ := strconv.Atoi(h.Get(admin.LevelHeader))
+	isAdminPort := h.Get(admin.IPv6PrefixHeader) != ""
+	return isAdminPort && level < needed
+}
+
+func (c *Client) tooOld() error {
+	return fmt.Errorf("%s is too old for this command; upgrade the nodes first, or use the ringlimit command of their release", c.Base)
+}
+
 // isResult reports whether a response has the result of the request, and is not a refusal.
 func isResult(ask Request, resp *http.Response) bool {
 	switch resp.StatusCode {
 	case http.StatusOK, http.StatusCreated:
 		return true
 	case http.StatusNoContent:
-		return ask.Method == http.MethodDelete || ask.Path == adminfront.ConfirmPath
+		return ask.Method == http.MethodDelete
 	case http.StatusServiceUnavailable:
 		return ask.Path == readyPath && resp.Header.Get("Content-Type") == "application/json"
 	}
@@ -258,9 +262,9 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	case json.Unmarshal(body, problem) != nil || problem.Detail == "":
 		return fmt.Errorf("%s responded with %s; is it a ringlimit node?", c.Base, resp.Status)
 	case resp.StatusCode == http.StatusUnauthorized:
-		return fmt.Errorf("%s %w; pass the token file with %s", c.Base, errNeedsToken, c.TokenFlag)
+		return fmt.Errorf("%s needs a valid token; pass the token file with %s", c.Base, c.TokenFlag)
 	case problem.Field == "readable", strings.Contains(problem.Detail, ": unknown parameter;"): // commands send only valid ones
-		return fmt.Errorf("%s is too old for this command; upgrade the nodes first, or use the ringlimit command of their release", c.Base)
+		return c.tooOld()
 	case resp.StatusCode == http.StatusNotFound && slices.Contains(unknownPathDetails, problem.Detail):
 		return fmt.Errorf("%s does not support this command; check the port, or upgrade the nodes", c.Base)
 	}

@@ -2,13 +2,11 @@ package apiclient
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/front/adminfront"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -17,32 +15,23 @@ const blockChangeTime = time.Minute
 
 // ChangeBlocks blocks or unblocks many addresses in one change.
 func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (changed admin.ChangedBlocks, err error) {
-	body, err := json.Marshal(change)
-	if err != nil {
-		return changed, err
-	}
 	c.ExtendTimeout(blockChangeTime)
-	response, err := c.Send(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked", Body: body})
-	if err != nil {
-		return changed, err
-	}
-	err = c.Decode(response.Body, &changed)
+	err = c.call(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked"}, change, &changed)
 	return changed, err
 }
 
-// BansAround returns the active bans of an entry of blocked, and those of the wider entries that cover it.
-func (c *Client) BansAround(ctx context.Context, entry rules.ListEntry) ([]adminfront.Ban, error) {
-	body, err := c.Post(ctx, adminfront.BanPreviewPath, adminfront.BanRequest{Action: adminfront.UnblockAction, Entry: entry.Name()})
-	if err != nil {
-		return nil, err
+// Unban ends the ban of one entry of blocked.
+func (c *Client) Unban(ctx context.Context, asked admin.UnbanRequest) (result admin.Unbanned, err error) {
+	if asked.Visitor {
+		c.ExtendTimeout(blockChangeTime) // the node may search the cluster for the visitor
 	}
-	var preview adminfront.BanPreview
-	err = c.Decode(body, &preview)
-	return preview.Bans, err
+	err = c.call(ctx, Request{Path: admin.UnbanPath, IsChange: true, Level: 1}, asked, &result)
+	return result, err
 }
 
 // OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
-func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []adminfront.Ban {
-	bans, _ := c.BansAround(ctx, entry)
-	return slices.DeleteFunc(bans, func(ban adminfront.Ban) bool { return ban.Entry != entry.Name() })
+func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []admin.Ban {
+	var preview admin.BanPreview
+	_ = c.call(ctx, Request{Path: admin.BanPreviewPath}, admin.BanRequest{Action: admin.UnblockAction, Entry: entry.Name()}, &preview)
+	return slices.DeleteFunc(preview.Bans, func(ban admin.Ban) bool { return ban.Entry != entry.Name() })
 }
