@@ -1831,7 +1831,7 @@ paths:
       operationId: tryRules
       tags: [Rules]
       summary: Try a rule file without changing anything
-      description: Makes all the checks of `POST /v1/apply`. The token needs only the role `read`.
+      description: Checks a file like `POST /v1/apply`, but not whether the cluster has room for it. The token needs only the role `read`.
       security: [{}, {adminToken: []}]
       requestBody:
         required: true

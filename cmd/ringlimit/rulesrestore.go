@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/http"
 
 	"github.com/spf13/cobra"
 
@@ -45,7 +46,8 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 		return err
 	}
 	applied, err := node.Apply(cmd.Context(), set, dryRun)
-	if _, refused := errors.AsType[*apiclient.Error](err); refused && !dryRun {
+	problem, isProblem := errors.AsType[*apiclient.Error](err)
+	if isProblem && problem.Status < http.StatusInternalServerError && !dryRun { // a proxy may fail after the write
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	if err != nil {

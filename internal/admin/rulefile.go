@@ -89,6 +89,14 @@ func (s *server) applyFile(w http.ResponseWriter, r *http.Request) error {
 
 // putFile writes and logs a rule file, or tries it.
 func (e *Editor) putFile(n *node.Node, file *rules.Set, p live.Precondition) (rulebook.WrittenFile, error) {
+	written, err := e.writeFile(n, file, p)
+	written.AddConsequences()
+	consequence.LogWarnings(e.log, p.Author, n.Rules().Keys().Hiding.LoggedTexts(written.StoredWarnings))
+	return written, err
+}
+
+// writeFile is the part of putFile that other writes have to wait for.
+func (e *Editor) writeFile(n *node.Node, file *rules.Set, p live.Precondition) (rulebook.WrittenFile, error) {
 	if p.DryRun {
 		return n.PutFile(file, p)
 	}
@@ -98,6 +106,5 @@ func (e *Editor) putFile(n *node.Node, file *rules.Set, p live.Precondition) (ru
 	defer e.unlock()
 	written, err := n.PutFile(file, p)
 	diff.LogChanges(e.audit, p.Author, diff.ForLog(n.Rules().Keys(), written.Changes))
-	consequence.LogWarnings(e.log, p.Author, n.Rules().Keys().Hiding.LoggedTexts(written.StoredWarnings))
 	return written, err
 }

@@ -17,7 +17,7 @@ type Applied struct {
 	Kept int `json:"kept"`
 
 	DryRun bool `json:"dry_run,omitzero"`
-	// Effects and Warnings are those of a [consequence.Report].
+	// Effects and Warnings are those of a [consequence.Report]. [WrittenFile.AddConsequences] sets them.
 	Effects  []string `json:"effects,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -30,6 +30,24 @@ type WrittenFile struct {
 	StoredWarnings []string
 
 	live.Confirmation
+
+	plan          *filePlan  // nil if nothing differs
+	before, after *rules.Set // the cluster's rules
+}
+
+// AddConsequences sets the effects and warnings. That takes seconds for a large file, so the caller must hold up no
+// other write meanwhile.
+func (w *WrittenFile) AddConsequences() {
+	if w.plan == nil {
+		return
+	}
+	planned, _ := w.plan.active.WithLenient(w.plan.differing)
+	report := consequence.Of(w.plan.active, planned, w.plan.now)
+	w.Effects = report.Effects
+	w.Warnings = report.Warnings
+	if len(w.Warnings) > 0 && !w.DryRun {
+		w.StoredWarnings = consequence.Of(w.before, w.after, w.plan.now).Warnings
+	}
 }
 
 // PutFile writes every entity of a rule file that differs from the cluster's rules, all or none. It deletes nothing,
@@ -60,17 +78,12 @@ func (b *Book) putFileHere(file *rules.Set, dryRun bool) (w WrittenFile, err err
 	if len(plan.stored) == 0 {
 		return w, nil
 	}
-	before := b.rules.Shared()
+	w.before = b.rules.Shared()
 	w.Changes, err = b.rules.PutAll(plan.stored, dryRun)
 	if err != nil {
 		return WrittenFile{}, plan.naming(err)
 	}
-	after, _ := plan.active.WithLenient(plan.differing)
-	report := consequence.Of(plan.active, after, plan.now)
-	w.Effects = report.Effects
-	w.Warnings = report.Warnings
-	if len(w.Warnings) > 0 && !dryRun {
-		w.StoredWarnings = consequence.Of(before, b.rules.Shared(), plan.now).Warnings
-	}
+	w.plan = plan
+	w.after = b.rules.Shared()
 	return w, nil
 }

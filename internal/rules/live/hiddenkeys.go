@@ -107,7 +107,7 @@ func (s *Store) spelled(set *rules.Set) *rules.Set {
 	return set.HidingDomainValues()
 }
 
-// hideDomainValues hides the credentials in the Envoy domains of a write. s.mu is held.
+// hideDomainValues hides the credentials in the Envoy domains of a write.
 func (s *Store) hideDomainValues(changes map[rules.EntityName][]byte) {
 	if !s.hiding.IsConverted() {
 		return

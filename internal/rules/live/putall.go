@@ -10,7 +10,8 @@ import (
 
 // PutAll replaces several entities in one write, and returns what has changed. Each body is a whole entity, and a ban
 // counts as made by hand. The entities are checked together, so one may need another. The errors are those of
-// [Rules.Put]; then nothing has changed. A dry run only makes the checks.
+// [Rules.Put]; then nothing has changed. A dry run only compiles the result, without the lock, so that
+// it holds up no write. It does not check whether the store has room.
 func (r *Rules) PutAll(bodies map[rules.EntityName][]byte, dryRun bool) ([]diff.Change, error) {
 	if r.provisional.Load() != nil {
 		return nil, ErrNoRules
@@ -20,14 +21,13 @@ func (r *Rules) PutAll(bodies map[rules.EntityName][]byte, dryRun bool) ([]diff.
 		return nil, err
 	}
 	s := r.store
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	changes := s.changesForPuts(canonical)
 	if dryRun {
-		_, _, err := s.prepareWrite(changes)
+		_, err := s.checkedRules(canonical)
 		return nil, err
 	}
-	return s.change(changes)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.change(s.changesForPuts(canonical))
 }
 
 // parseAll returns the canonical form of each body, or the error of the first invalid one.

@@ -167,7 +167,7 @@ func (s *Store) prepareWrite(changes map[rules.EntityName][]byte) ([]Entry, *rul
 	return s.prepareEntries(changes, set)
 }
 
-// checkedRules has package rules check the changes, and returns the rules that they lead to. s.mu is held.
+// checkedRules has package rules check the changes, and returns the rules that they lead to. It needs no lock.
 func (s *Store) checkedRules(changes map[rules.EntityName][]byte) (*rules.Set, error) {
 	s.hideDomainValues(changes)
 	return withoutTables(s.Rules()).With(onlyRules(changes))
