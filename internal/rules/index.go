@@ -140,7 +140,7 @@ type shared[K comparable, V any] struct {
 	cowmap.Map[K, counted[V]]
 }
 
-type counted[V any] struct {
+type counted[V any] struct { //nolint:unused // the linter misses a type argument of an embedded field
 	value V
 	users int
 }
