@@ -14,7 +14,7 @@ type HoldResult struct {
 
 	Running    float64       // requests that ran beyond a concurrency limit
 	Idle       time.Duration // for how long a slot stayed taken after its request had ended, less a round for each missed report
-	Orphaned   time.Duration // or after its node had died, or begun to stand still
+	Orphaned   time.Duration // or after its node had died, or was paused
 	Unreported time.Duration // the same at an owner that has had no report from that node
 	Spent      float64       // true costs of admitted reservations beyond the limit
 	Lost       float64       // the same without the costs that have died with their holders
@@ -44,7 +44,7 @@ type holding struct {
 	w        *world
 	counters []*counter
 	requests map[holdID]*request
-	lastLoss int64             // when a process last crashed or began to stand still
+	lastLoss int64             // when a process last crashed or was paused
 	paused   map[*node]int64   // since when
 	parted   int64             // when links last failed
 	idle     map[*request]bool // those whose slots were ever taken without being used

@@ -37,7 +37,8 @@ func TestWhoMayHaveItBegin(t *testing.T) {
 		before := n.audit.String()
 		w := call(n.handler(test.cfg), test.method, "/v1/begin", "", test.headers...)
 		_, by, _ := strings.Cut(strings.TrimPrefix(n.audit.String(), before), " by=")
-		if by = strings.Trim(by, "\"\n"); w.Code != test.status || by != test.by {
+		by = strings.Trim(by, "\"\n")
+		if w.Code != test.status || by != test.by {
 			t.Errorf("%s %v: %d, asked by %q; want %d, %q", test.method, test.headers, w.Code, by, test.status, test.by)
 		}
 		if w.Code == 405 && w.Header().Get("Allow") != "POST" {

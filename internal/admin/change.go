@@ -134,7 +134,7 @@ func answerPut(w http.ResponseWriter, r *http.Request, sent []byte, o Outcome) {
 	}
 	h.Set(WrittenETag, o.ETag)
 	setWarnings(h, o.Warnings)
-	// The body is what is now in force at this path (RFC 9110, section 8.7).
+	// The body is the new content at this path (RFC 9110, section 8.7).
 	h.Set("Content-Location", r.URL.EscapedPath())
 	h.Set("Content-Type", "application/json")
 	if o.Created {

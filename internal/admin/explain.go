@@ -59,7 +59,7 @@ func (s *server) explain(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// Check returns the check that is to be explained. The error is a *[limit.InputError].
+// Check returns the check to explain. The error is a *[limit.InputError].
 func (e *ExplainRequest) Check() (req limit.Request, err error) {
 	req = limit.Request{Key: e.Key, Literal: e.Literal, Tier: e.Tier, Route: e.Route, Attributes: e.Attributes}
 	req.IP, err = respond.ParseIP("ip", e.IP)

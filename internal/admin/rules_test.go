@@ -32,7 +32,8 @@ func TestPutGetDelete(t *testing.T) {
 		if w.Code != 200 || second == "" || second == first {
 			t.Errorf("%s again: %d %v", path, w.Code, w.Header())
 		}
-		if w = call(h, "PUT", path, body, "If-Match: "+first); w.Code != 412 {
+		w = call(h, "PUT", path, body, "If-Match: "+first)
+		if w.Code != 412 {
 			t.Errorf("%s with the first tag: %d", path, w.Code)
 		}
 		if !strings.Contains(n.audit.String(), `by="unauthenticated caller at 127.0.0.1:5555"`) {
@@ -42,16 +43,20 @@ func TestPutGetDelete(t *testing.T) {
 		if w.Code != 200 || w.Body.String() != body || w.Header().Get("ETag") != second || w.Header().Get("Content-Type") != "application/json" {
 			t.Errorf("%s: %d %s %v", path, w.Code, w.Body, w.Header())
 		}
-		if w = call(h, "HEAD", path, ""); w.Code != 200 || w.Body.Len() != 0 || w.Header().Get("Content-Length") != fmt.Sprint(len(body)) {
+		w = call(h, "HEAD", path, "")
+		if w.Code != 200 || w.Body.Len() != 0 || w.Header().Get("Content-Length") != fmt.Sprint(len(body)) {
 			t.Errorf("HEAD %s: %d %q %v", path, w.Code, w.Body, w.Header())
 		}
-		if w = call(h, "DELETE", path, "", "If-Match: "+first); w.Code != 412 {
+		w = call(h, "DELETE", path, "", "If-Match: "+first)
+		if w.Code != 412 {
 			t.Errorf("DELETE %s with the first tag: %d", path, w.Code)
 		}
-		if w = call(h, "DELETE", path, "", "If-Match: "+second); w.Code != 204 || w.Body.Len() != 0 {
+		w = call(h, "DELETE", path, "", "If-Match: "+second)
+		if w.Code != 204 || w.Body.Len() != 0 {
 			t.Errorf("DELETE %s: %d %s", path, w.Code, w.Body)
 		}
-		if w = call(h, "GET", path, ""); w.Code != 404 {
+		w = call(h, "GET", path, "")
+		if w.Code != 404 {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
 	}
