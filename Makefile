@@ -16,7 +16,7 @@ lint: ## Check the formatting and run the linters
 
 generate: ## Regenerate the protobuf code, the Kubernetes manifest and the reference pages
 	.ci/generate
-	go test ./cmd/ringlimit ./internal/server/envoy -run TestManualPage -update
+	go test ./cmd/ringlimit ./internal/envoy -run TestManualPage -update
 
 ci: ## Run the checks that every change has to pass
 	.ci/run

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/server/envoy"
+	"github.com/ringlimit/ringlimit/internal/envoy"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/server/envoy"
+	"github.com/ringlimit/ringlimit/internal/envoy"
 )
 
 func (c *command) ratelimit() *cobra.Command {

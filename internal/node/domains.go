@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 // hashRuleLabels keeps the values in the domains of set out of metrics, traces and the log: the credentials, or

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/raises"
 	"github.com/ringlimit/ringlimit/limit"

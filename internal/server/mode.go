@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
+	"github.com/ringlimit/ringlimit/internal/envoy/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/envoy/stats"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 )
 
 // An envoyName is a name that an operator has typed, with the values that Envoy may send for it. A counter's name is a

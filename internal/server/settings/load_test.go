@@ -16,7 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/envoy/envoyfront"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 )
 

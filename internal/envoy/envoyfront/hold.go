@@ -8,8 +8,8 @@ import (
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/types/known/structpb"
 
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 // nameHold gives Envoy the id twice. Dynamic metadata is for its call at the end, since no client can write that.

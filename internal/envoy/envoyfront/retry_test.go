@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 )
 
 func TestMaxRetryWait(t *testing.T) {

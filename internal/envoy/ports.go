@@ -17,14 +17,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/envoy/envoyfront"
+	"github.com/ringlimit/ringlimit/internal/envoy/replicas"
+	"github.com/ringlimit/ringlimit/internal/envoy/stats"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
-	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
 )
 

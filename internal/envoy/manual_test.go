@@ -80,7 +80,7 @@ func TestManualPage(t *testing.T) {
 		}
 	}
 	page := "\n## Node metrics\n" + metricTable(metrics, "ringlimit_") + "\n## Envoy mode metrics\n" + metricTable(metrics, "ratelimit_")
-	servertest.CheckGenerated(t, "../../../docs/reference/metrics.md", page, *update)
+	servertest.CheckGenerated(t, "../../docs/reference/metrics.md", page, *update)
 }
 
 // descPattern parses Desc.String, which is the only way to read a Desc.

@@ -10,9 +10,9 @@ import (
 	rls "github.com/envoyproxy/go-control-plane/envoy/service/ratelimit/v3"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 const maxBody = 1 << 20

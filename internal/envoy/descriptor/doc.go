@@ -8,5 +8,5 @@
 //	decide.go  which counters a request charges
 //	hold.go    what a running request holds, and how holds are settled
 //
-// Package rules reads domains from files, and package internal/front/envoyfront serves the protocol.
+// Package rules reads domains from files, and package internal/envoy/envoyfront serves the protocol.
 package descriptor

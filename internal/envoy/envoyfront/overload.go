@@ -9,8 +9,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 // admit waits for the call's turn. It sets exactly one of its results.

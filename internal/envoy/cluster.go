@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/server/envoy/replicas"
+	"github.com/ringlimit/ringlimit/internal/envoy/replicas"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"

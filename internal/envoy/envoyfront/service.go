@@ -32,10 +32,10 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/envoy/stats"
 	"github.com/ringlimit/ringlimit/internal/front/access"
-	"github.com/ringlimit/ringlimit/internal/front/envoyfront/stats"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
-	"github.com/ringlimit/ringlimit/internal/rules/descriptor"
 )
 
 // Checker decides requests. A *ringlimit.Node implements it.
