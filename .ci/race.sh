@@ -55,7 +55,7 @@ readonly too_long=(
 )
 
 # Each run of these simulations has a single goroutine; the tests only start several runs in parallel.
-readonly simulations='chaos/sim|forward/lease'
+readonly simulations='chaos/sim|internal/lease'
 
 # These slow tests of other packages also have a single goroutine.
 readonly sequential=(

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Serverless platforms freeze a process between requests. Meanwhile, its nodes may restart, and a NAT gateway may forget its

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // An open connection does not show that a node is alive, because a sidecar acknowledges TCP segments and answers

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // listenAgainAfter is the pause between two attempts to get the admin port.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/owner/borrow"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 )
 
 // A region is in debt when it has charged more than its share of a global limit, for example because the limit

@@ -2,8 +2,8 @@ package owner
 
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // Holds on a global limit take the region's share first. What they hold beyond it is covered by borrowed units,

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/search"
 	"github.com/ringlimit/ringlimit/rules"
 )
 

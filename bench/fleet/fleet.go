@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/procfs"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 const (

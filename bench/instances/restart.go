@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
+	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // calls describes the calls of a process.

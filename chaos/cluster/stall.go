@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Stall stops the node's process for d, or until ctx ends. Unlike Pause, it does not change the node's state, so

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // How often the nodes are looked at, and how long one may take to answer: a node

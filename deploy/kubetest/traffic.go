@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Each key is checked once a second.

@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/backup/backups"
 	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/node/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"

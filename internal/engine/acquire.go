@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Acquire answers one request of a waiter. It only sleeps, and an [Attempt] decides.

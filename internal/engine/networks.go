@@ -6,8 +6,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // noteNetwork remembers that the rules count a whole IPv6 network under a request's key, which has only the network's

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/node/backups"
+	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/listing"
 )
 
 // restoreFlushTime is how long the members may take to write the restored counters to disk.

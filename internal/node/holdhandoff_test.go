@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
-	"github.com/ringlimit/ringlimit/internal/node/holds"
+	"github.com/ringlimit/ringlimit/internal/hold/holds"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // mostNameBytes bounds the names of counters in one call, which has to fit into a message.

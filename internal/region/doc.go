@@ -9,7 +9,7 @@
 //	server    answers other regions
 //	status    what an operator is told
 //
-// When and how much is borrowed is in package owner/borrow; what is lent, in owner/lease.go.
+// When and how much is borrowed is in package internal/lease/borrow; what is lent, in owner/lease.go.
 // DESIGN.md in this folder has the invariants, and the tests that check them.
 //
 // This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),

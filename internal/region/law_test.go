@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/lease"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/lease"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/testkit/simkit"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 var seeds = flag.Int("region.seeds", 1, "how many runs each algorithm has in each case")

@@ -13,12 +13,12 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
+	"github.com/ringlimit/ringlimit/internal/lease/leaserpc"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
-	"github.com/ringlimit/ringlimit/owner/borrow"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 const (

@@ -17,11 +17,11 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringlimit/ringlimit/forward/peerrpc/leaserpc"
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
+	"github.com/ringlimit/ringlimit/internal/lease/leaserpc"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // connectionAge is how long a connection lasts. After that its certificate is looked at again, and TLS has a new key.

@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/owner/search"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 )
 
 // The name of a descriptor's counter is a hash, so no search finds it. A lookup computes the names of the descriptors

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/keyname"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/usage/listing"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
+	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/listing"
-	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // ListUsage calls visit with the usage of all counters that list yields and the filter selects, some at a time.

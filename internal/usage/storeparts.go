@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/owner/search"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 )
 
 func (r *row) storePart() search.StorePart {

@@ -12,10 +12,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/usage/listing"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/listing"
-	"github.com/ringlimit/ringlimit/owner/search"
 )
 
 // heldTotalsPerVisit is how many of the totals that were held back are passed on at a time.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // lookups resolves the names in Config.Join in the background. A resolver may take many seconds, for

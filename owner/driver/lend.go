@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // Lend answers a borrower as owner.Table's does, and never waits for a partition. For the standby, to lend

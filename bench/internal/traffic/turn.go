@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/ringlimit/ringlimit/bench/load"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // LeadIn is the load that precedes the measured slice of a turn. Servers put off some work, such as

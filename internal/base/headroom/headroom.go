@@ -16,7 +16,7 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 const (

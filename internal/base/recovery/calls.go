@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Calls is a Budget with its clock, for goroutines that repeat calls to other nodes. Its zero value allows every call.

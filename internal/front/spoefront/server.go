@@ -31,9 +31,9 @@ import (
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/base/logonce"
 	"github.com/ringlimit/ringlimit/internal/base/logqueue"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Config configures a [Server]. Only Checker is required.

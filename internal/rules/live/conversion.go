@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // This file decides when a cluster begins to store hidden names. hiddenkeys.go converts the entries.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/base/recovery"
-	"github.com/ringlimit/ringlimit/internal/base/wait"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

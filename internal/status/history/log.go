@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/base/wait"
+	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Log is one node's copy of the history. It is safe for concurrent use.

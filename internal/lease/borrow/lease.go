@@ -4,7 +4,7 @@
 //	Lease    what one lender has lent of one counter
 //	Account  the leases that a region has of a global limit, and when it asks for more
 //
-// Nodes borrow from the owner of a counter (package forward/lease), and owners from those of other regions
+// Nodes borrow from the owner of a counter (package internal/lease), and owners from those of other regions
 // (owner/global.go). owner/lease.go has the lender's side, and internal/algorithm/lease.go says why it is exact.
 //
 // This package carries no promise of compatibility.

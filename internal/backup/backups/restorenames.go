@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/live"
-	"github.com/ringlimit/ringlimit/owner/listing"
+	"github.com/ringlimit/ringlimit/internal/usage/listing"
 )
 
 // A hash cannot be converted to another key, so a cluster that restores a backup takes over the backup's naming key.

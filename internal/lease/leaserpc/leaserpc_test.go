@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // lender answers all calls alike.

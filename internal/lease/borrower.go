@@ -6,7 +6,7 @@
 //	Due      each tick: what was spent, what is given back, and what is wanted
 //	Answer   the owner's reply renews the lease
 //
-// A lease never refuses. Package owner/borrow has what is said, and what may be spent.
+// A lease never refuses. Package internal/lease/borrow has what is said, and what may be spent.
 // DESIGN.md in this folder has the invariants, and the tests that check them.
 //
 // This package carries no promise of compatibility.
@@ -17,9 +17,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/borrow"
 )
 
 // MaxLeases is how many counters a node borrows of at once.
