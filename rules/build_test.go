@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -13,8 +13,8 @@ package rules
 import (
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 

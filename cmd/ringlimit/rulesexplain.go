@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/rules/explain"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

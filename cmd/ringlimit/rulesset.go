@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/base/timestamp"
 	"github.com/ringlimit/ringlimit/internal/duration"
-	"github.com/ringlimit/ringlimit/internal/rules/entrypatch"
+	"github.com/ringlimit/ringlimit/internal/rulestore/entrypatch"
 )
 
 func (c *command) setRules() *cobra.Command {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"io"
 
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // answerAsTyped makes the text output name an entity's key as the operator has typed it, although the node answers with

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 // If this version could not read the old rules, the log has their whole text, also when they

@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/consequence"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 // outcomeOf describes a change that has been made or tried. earlier has the rules before it. findUsed is for a raise.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 func TestDescribingAChangeDoesNotCompileTheOldTier(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/backup/backups"
 	"github.com/ringlimit/ringlimit/internal/base/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

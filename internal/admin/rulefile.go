@@ -5,13 +5,13 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/internal/advice/consequence"
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 // A POST to ApplyPath has a rule file in JSON, and gets a [rulebook.Applied]. DryRunApplyPath is the same, but changes

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/node"
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
 	"github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 )
 
 // maxID is the length of the longest Header.ID.

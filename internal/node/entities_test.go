@@ -1,9 +1,9 @@
 package node
 
 import (
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 // These methods let tests name an entity without its kind.

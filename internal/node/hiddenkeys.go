@@ -1,9 +1,9 @@
 package node
 
 import (
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // newHiding returns the policy for the keys that the rules name.

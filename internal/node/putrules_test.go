@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 )
 
 // putRules writes the regions, tiers, accounts, clients and domains of set that differ from the active rules, as the admin API

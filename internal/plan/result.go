@@ -3,9 +3,9 @@ package plan
 import (
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // Result is what the rules would have done.

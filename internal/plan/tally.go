@@ -12,11 +12,11 @@ import (
 	"github.com/apache/datasketches-go/hll"
 	"github.com/zeebo/xxh3"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
-	"github.com/ringlimit/ringlimit/internal/rules/lists"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

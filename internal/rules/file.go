@@ -1,8 +1,8 @@
 package rules
 
 import (
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
-	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/bans/listtable"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 

@@ -3,7 +3,7 @@ package rules
 import (
 	"bytes"
 
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 )
 
 // An entry may have the hidden name of a key in the place of the key; see package hiding. Every Set applies such an

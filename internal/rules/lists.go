@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/rules/lists"
-	"github.com/ringlimit/ringlimit/internal/rules/listtable"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
+	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules/lists"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 )
 
 func TestLockoutsRespectOnlyExemptionsOfNetworks(t *testing.T) {

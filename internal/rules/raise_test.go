@@ -9,11 +9,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
-	"github.com/ringlimit/ringlimit/internal/rules/raises"
+	"github.com/ringlimit/ringlimit/internal/raises"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

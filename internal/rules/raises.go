@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules/raises"
+	"github.com/ringlimit/ringlimit/internal/raises"
 )
 
 // Raises returns the raises that the Set applies. They are not among its entities, so they are in no rule file.

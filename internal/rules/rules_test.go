@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/base/cowmap"
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/rules/lists"
-	"github.com/ringlimit/ringlimit/internal/rules/raises"
+	"github.com/ringlimit/ringlimit/internal/raises"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 )
 

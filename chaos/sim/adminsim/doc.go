@@ -1,4 +1,4 @@
-// Package adminsim is a part of the test harness that simulates admin writes. Its tests run the code of internal/rules/live
+// Package adminsim is a part of the test harness that simulates admin writes. Its tests run the code of internal/rulestore/live
 // in virtual time, with real data directories, through crashes, restarts, pauses, network partitions and wrong
 // clocks. A model then checks the promises that docs/guarantees.md and
 // docs/reference/failures.md#rule-changes-and-bans make about admin writes.

@@ -1,5 +1,5 @@
 // Package rulesrpc is internal machinery that lets a node ask another node for the rules that it lacks. What is
-// lacking, and what becomes of it, is for package internal/rules/live to say.
+// lacking, and what becomes of it, is for package internal/rulestore/live to say.
 //
 //	1  Ask   sends the digest of all that the caller has, and other digests that it includes
 //	2  Give  there: sends what was written since, if it knows one of them
@@ -23,7 +23,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 )
 
 // Giver has rules to give: a *live.Store. digest is of all that it has, and so what the

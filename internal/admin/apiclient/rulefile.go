@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/node/rulebook"
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
+	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 )
 
 // ruleFileTime is the extra time that a node gets to receive and compile a rule file.

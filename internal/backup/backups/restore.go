@@ -7,10 +7,10 @@ import (
 	"io"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
 )
 
 // RestoreOptions change what [Backups.Restore] does. Set at most one of ReplaceRules and KeepRules.

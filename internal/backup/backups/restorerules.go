@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/consequence"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/consequence"
 	"github.com/ringlimit/ringlimit/internal/wait"
 )
 

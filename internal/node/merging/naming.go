@@ -3,8 +3,8 @@ package merging
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/rules/diff"
-	"github.com/ringlimit/ringlimit/internal/rules/live"
+	"github.com/ringlimit/ringlimit/internal/advice/diff"
+	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 )
 
 // loadBirth reads the record of the cluster in which this node ran last.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/hiding"
 )
 
 // File is a rule file that may change while the node runs. It is not safe for concurrent use.
