@@ -17,8 +17,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/caddyserver/caddy/v2"
 	"github.com/caddyserver/caddy/v2/modules/caddyhttp"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // hasTrustedProxies reports whether the server's options list trusted proxies. Caddy keeps the list in an unexported

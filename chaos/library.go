@@ -13,7 +13,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 //go:embed scenarios/*.yaml

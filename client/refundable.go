@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/oversize"
-	"github.com/ringlimit/ringlimit/internal/base/refundable"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/requests"
+	"github.com/ringlimit/ringlimit/internal/requests/oversize"
+	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

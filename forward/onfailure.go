@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
-	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/limit"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/free"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/requests/free"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )

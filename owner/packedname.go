@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 // The hash in a hidden name is longer than many keys. So if a hidden name comes right after a prefix, the prefix reaches

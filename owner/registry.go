@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 )
 
 // registry numbers the rules, so that a slot names its rule in four bytes that

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // A column shows one figure of each side.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/keyspace"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // Clients ask for keys and record the answers. Safe for concurrent use.

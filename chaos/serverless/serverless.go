@@ -21,7 +21,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/mounts"
 	"github.com/ringlimit/ringlimit/chaos/names"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // firstNumber is the number of the first instance in the history. No node has it, so a node's restart excuses no check.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"github.com/ringlimit/ringlimit/internal/base/headroom"
+	"github.com/ringlimit/ringlimit/internal/server/headroom"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 

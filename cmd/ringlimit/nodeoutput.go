@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/grpc/grpclog"
 
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 

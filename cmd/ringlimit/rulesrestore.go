@@ -15,7 +15,7 @@ import (
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"

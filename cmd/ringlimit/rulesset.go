@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/base/timestamp"
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/rulestore/entrypatch"
+	"github.com/ringlimit/ringlimit/internal/text/timestamp"
 )
 
 func (c *command) setRules() *cobra.Command {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/node/buildinfo"
 )
 
 func (c *command) version() *cobra.Command {

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 )
 
 // maxLogged bounds what is logged of a text that a stranger may have sent.

@@ -11,12 +11,12 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/status"
 
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/front/spent"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/applied"
+	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"

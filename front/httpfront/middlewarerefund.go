@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

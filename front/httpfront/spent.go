@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/applied"
+	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/front/spent"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer/clientname"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // These headers in the response to a PUT or DELETE carry a [Confirmation]. They are absent if all members have

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // Embedded is [Handler] for a node inside another program. If cfg has a token, everything but /metrics and the

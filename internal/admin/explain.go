@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
-	"github.com/ringlimit/ringlimit/internal/base/keytext"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
+	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A permission says who may use a route.

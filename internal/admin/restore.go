@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/backup/backups"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 func nameOf(parts ...string) (name Name) {

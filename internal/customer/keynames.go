@@ -3,7 +3,7 @@ package customer
 import (
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

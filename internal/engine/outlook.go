@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )

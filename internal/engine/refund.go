@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/free"
-	"github.com/ringlimit/ringlimit/internal/base/refundable"
-	"github.com/ringlimit/ringlimit/internal/base/undo"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/requests/free"
+	"github.com/ringlimit/ringlimit/internal/requests/refundable"
+	"github.com/ringlimit/ringlimit/internal/requests/undo"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

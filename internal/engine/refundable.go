@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 

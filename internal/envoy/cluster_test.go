@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/servertest"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 func TestRatelimitAloneWarnsOrKeepsCounters(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/envoy/envoyfront"
 	"github.com/ringlimit/ringlimit/internal/envoy/replicas"
 	"github.com/ringlimit/ringlimit/internal/envoy/stats"
@@ -25,6 +24,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/internal/transport/localhost"
 )
 

@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/internal/transport/ownaddress"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/node/budget"
+	"github.com/ringlimit/ringlimit/internal/node/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/node/volume"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/rules"

@@ -3,8 +3,8 @@ package node
 import (
 	"net"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A cluster is elastic if a platform decides how many nodes it has, and lists them under one DNS name. No number of

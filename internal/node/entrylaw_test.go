@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/realclientip/realclientip-go/ranges"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 )
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/timeline"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/internal/rules/timeline"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // Table holds raises, including those that have ended. It is immutable, and nil if there are none. A changed

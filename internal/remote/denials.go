@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )

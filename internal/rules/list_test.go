@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	ipaddress "github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	ipaddress "github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

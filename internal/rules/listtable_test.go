@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/timeline"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/internal/rules/timeline"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 

@@ -9,7 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/envoy/envoyfront"
 	"github.com/ringlimit/ringlimit/internal/envoy/stats"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/httpapi"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"

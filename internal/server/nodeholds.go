@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/admission"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

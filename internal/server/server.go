@@ -20,11 +20,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"

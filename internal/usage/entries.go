@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer/clientname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A lookup names the entries that would ban its customer or raise a limit, so that no caller has to work them out.

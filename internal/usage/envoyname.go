@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer/clientname"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // An envoyName is a name that an operator has typed, with the values that Envoy may send for it. A counter's name is a

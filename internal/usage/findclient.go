@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/base/clientname"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
+	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )

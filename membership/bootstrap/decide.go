@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )

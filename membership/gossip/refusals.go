@@ -5,7 +5,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 )
 
 // refusals logs that this node and another cannot be in one cluster: once, because they will try

@@ -1,6 +1,6 @@
 package transfer
 
-import "github.com/ringlimit/ringlimit/internal/base/recovery"
+import "github.com/ringlimit/ringlimit/internal/overload/recovery"
 
 // A late answer is usually slow rather than lost, and repeating the question makes it slower. That
 // hardly matters among a few nodes, but the number of questions grows with the square of the

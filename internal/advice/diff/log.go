@@ -5,11 +5,11 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 )
 
 // LogChanges logs each change, with by as its author.

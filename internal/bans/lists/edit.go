@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )

@@ -7,10 +7,10 @@ import (
 
 	"github.com/gaissmai/bart"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // list holds the entries of blocked or exempt. A changed copy shares its memory with the original, so the

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
-	"github.com/ringlimit/ringlimit/internal/base/each"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lockout"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A Lockout is a network that a published list should not block.

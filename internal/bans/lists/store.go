@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -3,9 +3,9 @@ package lists
 import (
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // SizeProblems refuses a change that makes a list too large. A list that is too large already can still be made smaller.

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // keyedHashBytes is the length of a name that a node with names: hashed gives a key.

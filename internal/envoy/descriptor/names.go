@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 // A Hasher replaces a value, which may be an API key, with a hash.

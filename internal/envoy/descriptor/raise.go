@@ -3,7 +3,7 @@ package descriptor
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 // CountsByValue reports whether the entry has a counter for each value that requests send, such as each API key.

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 )
 
 // Register registers s with a gRPC server.

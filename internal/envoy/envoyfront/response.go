@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringlimit/ringlimit/internal/base/verdicts"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 )
 
 var units = map[descriptor.Unit]rls.RateLimitResponse_RateLimit_Unit{

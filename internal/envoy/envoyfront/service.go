@@ -30,12 +30,12 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/envoy/stats"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 )
 
 // Checker decides requests. A *ringlimit.Node implements it.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/base/sidebyside"
+	"github.com/ringlimit/ringlimit/internal/collections/sidebyside"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
-	"github.com/ringlimit/ringlimit/internal/base/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	queuing "github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/free"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	queuing "github.com/ringlimit/ringlimit/internal/overload/admission"
+	"github.com/ringlimit/ringlimit/internal/requests"
+	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )

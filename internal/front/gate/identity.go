@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 // IdentityConfig has the fields of the public httpfront.IdentityConfig, which describes them.

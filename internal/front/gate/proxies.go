@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A proxyRange is an entry of the trusted proxies. The zero value stands for connections over a Unix socket.

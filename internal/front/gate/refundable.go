@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/refundable"
+	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

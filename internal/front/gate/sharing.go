@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // sharing says whether the address of a request is that of a proxy, and so stands for all of the proxy's clients.

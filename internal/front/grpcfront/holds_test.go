@@ -16,8 +16,8 @@ import (
 
 	pb "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

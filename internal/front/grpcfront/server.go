@@ -32,10 +32,10 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/base/admission"
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/internal/transport/grpcguard"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/free"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
+	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"

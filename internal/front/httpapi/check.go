@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/front/checks"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
 	"github.com/ringlimit/ringlimit/limit"
 )

@@ -12,9 +12,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/checks"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

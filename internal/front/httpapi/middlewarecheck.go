@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	queuing "github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	queuing "github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/base/applied"
+	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"github.com/dropmorepackets/haproxy-go/pkg/encoding"
 
-	"github.com/ringlimit/ringlimit/internal/base/admission"
 	"github.com/ringlimit/ringlimit/internal/front/access"
+	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/socket"
 )
 

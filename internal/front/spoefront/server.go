@@ -29,10 +29,10 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/logonce"
-	"github.com/ringlimit/ringlimit/internal/base/logqueue"
 	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
+	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 	"github.com/ringlimit/ringlimit/internal/wait"
 )
 

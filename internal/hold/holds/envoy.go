@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )

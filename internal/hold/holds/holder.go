@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/hold"
+	"github.com/ringlimit/ringlimit/internal/overload/recovery"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"

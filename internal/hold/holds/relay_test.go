@@ -12,8 +12,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/fallback/reports"
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/base/requests"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/leakcheck"
 	"github.com/ringlimit/ringlimit/membership"

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 

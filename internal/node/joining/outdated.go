@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 	"github.com/ringlimit/ringlimit/membership/level"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )

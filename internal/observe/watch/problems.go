@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership/level"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 var hostName = lazyRegexp(`^(?:localhost|(?:[\w-]+\.)+[a-zA-Z]{2,})$`)

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // Names returns the name under which a client is shown.

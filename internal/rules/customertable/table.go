@@ -9,7 +9,7 @@ package customertable
 import (
 	"iter"
 
-	"github.com/ringlimit/ringlimit/internal/base/cowmap"
+	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 )
 
 // Profile is what customers with equal entries share. R is the type of their compiled rules. It is immutable.

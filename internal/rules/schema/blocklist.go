@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A BlockChange blocks or unblocks many addresses and networks at once. It is the body of PATCH /v1/blocked.

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 const clientExample = "{tier: free, rules: [" + ruleExample + "]}"

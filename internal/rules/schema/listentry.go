@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/ringlimit/ringlimit/internal/base/timestamp"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
+	"github.com/ringlimit/ringlimit/internal/text/timestamp"
 )
 
 // Limits on the size of the lists blocked and exempt. Each list has its own.

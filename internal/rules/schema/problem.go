@@ -6,8 +6,8 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/each"
-	"github.com/ringlimit/ringlimit/internal/base/phrase"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/text/phrase"
 )
 
 // maxProblems is how many problems an Error lists. It only counts the others.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/internal/base/timestamp"
+	"github.com/ringlimit/ringlimit/internal/text/timestamp"
 	"github.com/ringlimit/ringlimit/limit"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/recovery"
+	"github.com/ringlimit/ringlimit/internal/overload/recovery"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/base/recovery"
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
+	"github.com/ringlimit/ringlimit/internal/overload/recovery"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/wait"

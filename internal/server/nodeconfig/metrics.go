@@ -1,7 +1,7 @@
 package nodeconfig
 
 import (
-	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/node/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 )
 

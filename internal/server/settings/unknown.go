@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/ringlimit/ringlimit/internal/base/spelling"
+	"github.com/ringlimit/ringlimit/internal/text/spelling"
 )
 
 const variablePrefix = "RINGLIMIT_"

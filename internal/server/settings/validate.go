@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/base/address"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node/validate"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // Validate returns everything that is wrong with the settings, without reading the files that they name. It also

@@ -21,7 +21,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/ringlimit/ringlimit/internal/base/buildinfo"
+	"github.com/ringlimit/ringlimit/internal/node/buildinfo"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/base/address"
+	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
 
 // A Machine describes the networks that a node is on.

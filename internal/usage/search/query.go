@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/base/keyname"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
 // A Query selects counters by the customers that they belong to. A counter belongs to its client. If it has none, it
