@@ -10,9 +10,9 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -82,7 +82,7 @@ func (hs *holds) nextNumber() uint64 { return hs.numbers.Add(1)%math.MaxInt + 1 
 
 // wake has run look at all tickets.
 func (hs *holds) wake() {
-	wait.Signal(hs.woken)
+	timing.Signal(hs.woken)
 }
 
 // lose is for a session on which nothing more can be sent.

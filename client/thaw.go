@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
-	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // Serverless platforms freeze a process between requests. Meanwhile, its nodes may restart, and a NAT gateway may forget its
@@ -59,7 +59,7 @@ func (c *Client) noticeThaw(now time.Time) *thaw {
 			close(earlier.ready)
 		}
 		f.ranAt.Store(now.UnixNano())
-		wait.Signal(f.noticed)
+		timing.Signal(f.noticed)
 	}
 	return f.current.Load()
 }
@@ -109,7 +109,7 @@ func (c *Client) reconnectAfter(t *thaw) {
 	}
 	tests.Wait()
 	for !c.hasReconnected(t) && c.now() < giveUpAt {
-		if wait.Sleep(c.ctx, thawPoll) != nil {
+		if timing.Sleep(c.ctx, thawPoll) != nil {
 			return
 		}
 	}
@@ -155,7 +155,7 @@ func (n *node) answersPing(ctx context.Context, goRun func(func())) bool {
 	heardAt := n.calls.HeardAt()
 	goRun(n.calls.Ping)
 	for end := time.Now().Add(pingWait); time.Now().Before(end); {
-		if wait.Sleep(ctx, thawPoll) != nil || !n.is(batch.Up) {
+		if timing.Sleep(ctx, thawPoll) != nil || !n.is(batch.Up) {
 			return false
 		}
 		if n.calls.HeardAt() != heardAt {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -31,5 +31,5 @@ func (c *Client) Wait(ctx context.Context, req limit.Request) (limit.Verdict, er
 
 // sleep says what has ended it too soon.
 func (c *Client) sleep(ctx context.Context, d time.Duration) error {
-	return wait.SleepUnless(ctx, d, c.ctx.Done(), ErrClosed)
+	return timing.SleepUnless(ctx, d, c.ctx.Done(), ErrClosed)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -33,7 +34,7 @@ type usher struct {
 
 func (u *usher) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
 	if time.Now().Before(u.opens) {
-		if w.IsOpen && wait.Sleep(ctx, min(wait.LongestOpen, time.Until(u.opens))) != nil {
+		if w.IsOpen && timing.Sleep(ctx, min(wait.LongestOpen, time.Until(u.opens))) != nil {
 			u.withdrawn.Add(1)
 		}
 		return wait.Answer{Verdict: limit.Verdict{Reason: limit.InUse}, Ticket: "t", Width: 1}, nil

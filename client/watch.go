@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // An open connection does not show that a node is alive, because a sidecar acknowledges TCP segments and answers
@@ -75,7 +75,7 @@ func (w *watcher) run(ctx context.Context) *link {
 
 // tick waits for the next tick, and updates silentTicks. It returns false if ctx has ended.
 func (w *watcher) tick(ctx context.Context) bool {
-	if wait.Sleep(ctx, watchTick) != nil {
+	if timing.Sleep(ctx, watchTick) != nil {
 		return false
 	}
 	w.silentTicks++

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/errno"
-	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 // listenAgainAfter is the pause between two attempts to get the admin port.
@@ -50,7 +50,7 @@ func (l *Limiter) ServeAdmin(address string, own ...ringlimit.Gatherer) error {
 // awaitAddress listens on an address once it is free. It returns nil if ctx ends first.
 func awaitAddress(ctx context.Context, address string, log *slog.Logger) net.Listener {
 	log.Info("another process has the admin port; this process takes the port when it is free")
-	for wait.Sleep(ctx, listenAgainAfter) == nil {
+	for timing.Sleep(ctx, listenAgainAfter) == nil {
 		listener, err := net.Listen("tcp", address)
 		if err == nil {
 			log.Info("this process has taken over the admin port")

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -147,7 +147,7 @@ func TestCallsThatAreSentUnderABacklogHaveTimeForTheirAnswers(t *testing.T) {
 			var sent, answered atomic.Int64
 			provider := providerFunc(func(r *http.Request) (*http.Response, error) {
 				sent.Add(1)
-				if err := wait.Sleep(r.Context(), 700*time.Millisecond); err != nil {
+				if err := timing.Sleep(r.Context(), 700*time.Millisecond); err != nil {
 					return nil, err
 				}
 				answered.Add(1)

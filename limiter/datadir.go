@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -23,7 +23,7 @@ const (
 
 // inheritDataDir starts e.owner when the first process has ended. It returns then, or when ctx ends.
 func (e *embeddedNode) inheritDataDir(ctx context.Context, log *slog.Logger) {
-	for pause := dataDirEvery; wait.Sleep(ctx, pause) == nil; {
+	for pause := dataDirEvery; timing.Sleep(ctx, pause) == nil; {
 		pause = dataDirEvery
 		if !e.instance.FirstProcessHasEnded() {
 			continue

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -37,7 +37,7 @@ const (
 // Run sweeps the table, a few partitions at a time, until ctx ends.
 func (t *Table) Run(ctx context.Context) {
 	step, interval := t.nextSweep()
-	tick := time.NewTimer(wait.UntilMultiple(time.Now(), interval))
+	tick := time.NewTimer(timing.UntilMultiple(time.Now(), interval))
 	defer tick.Stop()
 	rushed := t.now() - int64(rushPause)
 	for {
@@ -47,7 +47,7 @@ func (t *Table) Run(ctx context.Context) {
 		case <-tick.C:
 			due := step
 			step, interval = t.nextSweep()
-			tick.Reset(wait.UntilMultiple(time.Now(), interval))
+			tick.Reset(timing.UntilMultiple(time.Now(), interval))
 			t.Sweep(t.now(), due)
 		case <-t.pressed:
 			if now := t.now(); now-rushed >= int64(rushPause) {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -66,7 +66,7 @@ func (f *fleet) startNode(i int) error {
 // awaitRing waits until the nodes have settled.
 func (f *fleet) awaitRing(ctx context.Context) error {
 	for !f.settled(ctx) {
-		if err := wait.Sleep(ctx, pollInterval); err != nil {
+		if err := timing.Sleep(ctx, pollInterval); err != nil {
 			return fmt.Errorf("the nodes have not formed one ring: %w", err)
 		}
 	}
@@ -113,7 +113,7 @@ type sample struct {
 
 // sample measures the nodes after a delay.
 func (f *fleet) sample(ctx context.Context, delay time.Duration) (sample, error) {
-	if err := wait.Sleep(ctx, delay); err != nil {
+	if err := timing.Sleep(ctx, delay); err != nil {
 		return sample{}, err
 	}
 	self, err := procfs.Self()

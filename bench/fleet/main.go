@@ -21,7 +21,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -93,10 +93,10 @@ func measure(ctx context.Context, f *fleet) error {
 	}
 	fmt.Printf("%d nodes: settled after %.1f s, %.1f s of CPU time and %d TCP connections\n",
 		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu-before.cpu, settled.connections-before.connections)
-	if err := wait.Sleep(ctx, calmDown); err != nil {
+	if err := timing.Sleep(ctx, calmDown); err != nil {
 		return err
 	}
-	idle, err := measureUsage(ctx, f, "idle", func(ctx context.Context) error { return wait.Sleep(ctx, measuredTime) })
+	idle, err := measureUsage(ctx, f, "idle", func(ctx context.Context) error { return timing.Sleep(ctx, measuredTime) })
 	if err != nil {
 		return err
 	}

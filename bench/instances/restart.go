@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limiter"
 )
 
@@ -63,14 +63,14 @@ func openInstances(ctx context.Context, n int) (instances []*limiter.Limiter, er
 		var rl *limiter.Limiter
 		if rl, err = limiter.Open(ctx, limiter.Logger(slog.New(slog.DiscardHandler))); err == nil {
 			instances = append(instances, rl)
-			err = wait.Sleep(ctx, openEvery)
+			err = timing.Sleep(ctx, openEvery)
 		}
 	}
 	return instances, err
 }
 
 func restartUnderLoad(ctx context.Context, cluster *servers.Cluster) error {
-	if err := wait.Sleep(ctx, calmTime); err != nil {
+	if err := timing.Sleep(ctx, calmTime); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -78,5 +78,5 @@ func restartUnderLoad(ctx context.Context, cluster *servers.Cluster) error {
 		return err
 	}
 	fmt.Printf("  rolling restart of %d servers: %.1f s\n", servers.Size, time.Since(began).Seconds())
-	return wait.Sleep(ctx, calmTime)
+	return timing.Sleep(ctx, calmTime)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const idleRow = "idle"
@@ -35,7 +35,7 @@ func measureIdle(ctx context.Context, opts *options, w workspace) (report.Table,
 			return report.Table{}, fmt.Errorf("%s: %w", s.service.title, err)
 		}
 	}
-	_ = wait.Sleep(ctx, calmDown)
+	_ = timing.Sleep(ctx, calmDown)
 
 	rows := make([][]string, len(sides))
 	var group errgroup.Group
@@ -58,7 +58,7 @@ func (s *side) watch(ctx context.Context, opts *options) (traffic.Sample, error)
 	length := time.Duration(cmp.Or(opts.rounds, golang().rounds)) * 3 * time.Second
 	name := fmt.Sprint(idleRow, "-", s.service.replicas)
 	awaitProfiles := s.startProfiles(ctx, opts, name, 1, length)
-	sample, err := traffic.Observe(s.usageWithSwitches, func() { _ = wait.Sleep(ctx, length) })
+	sample, err := traffic.Observe(s.usageWithSwitches, func() { _ = timing.Sleep(ctx, length) })
 	return sample, errors.Join(err, awaitProfiles(), ctx.Err())
 }
 

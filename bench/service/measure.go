@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // clients is the number of ordinary clients. Each has its own address and user.
@@ -32,7 +32,7 @@ func (svc service) measure(ctx context.Context, opts *options, w workspace) (tab
 		}
 		sides = append(sides, s)
 	}
-	_ = wait.Sleep(ctx, svc.rest)
+	_ = timing.Sleep(ctx, svc.rest)
 	for _, s := range sides {
 		s.warm(ctx)
 	}

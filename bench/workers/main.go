@@ -19,7 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/report"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // stagger is the time between the starts of two trials, because a worker's first calls take the most CPU time.
@@ -112,7 +112,7 @@ func runSide(ctx context.Context, trials []*trial, start time.Time) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for _, t := range trials {
-		_ = wait.Sleep(ctx, time.Until(start))
+		_ = timing.Sleep(ctx, time.Until(start))
 		start = start.Add(stagger)
 		if t.scenario.length == 0 {
 			running.Go(func() { t.run(ctx, longRun) })

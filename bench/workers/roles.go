@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // calls describes the calls of a process.
@@ -32,7 +32,7 @@ func (c calls) backlog(callers int) role {
 		defer running.Wait()
 		for range callers {
 			running.Go(func() {
-				_ = wait.Sleep(ctx, rand.N(time.Second))
+				_ = timing.Sleep(ctx, rand.N(time.Second))
 				for ctx.Err() == nil {
 					p.do(ctx, c.next())
 				}
@@ -46,7 +46,7 @@ func (c calls) about(interval time.Duration) role {
 	return func(ctx context.Context, p *process) {
 		var running sync.WaitGroup
 		defer running.Wait()
-		for wait.Sleep(ctx, vary(interval)) == nil {
+		for timing.Sleep(ctx, vary(interval)) == nil {
 			running.Go(func() { p.do(ctx, c.next()) })
 		}
 	}
@@ -57,7 +57,7 @@ func (c calls) scheduled(first, interval time.Duration) role {
 	return func(ctx context.Context, p *process) {
 		var running sync.WaitGroup
 		defer running.Wait()
-		for delay := first; wait.Sleep(ctx, delay) == nil; delay = interval {
+		for delay := first; timing.Sleep(ctx, delay) == nil; delay = interval {
 			running.Go(func() { p.do(ctx, c.next()) })
 		}
 	}
@@ -66,7 +66,7 @@ func (c calls) scheduled(first, interval time.Duration) role {
 // pauses pauses the group at random intervals, which are longer than the pauses.
 func pauses(length, meanInterval time.Duration) role {
 	return func(ctx context.Context, p *process) {
-		for wait.Sleep(ctx, length+vary(meanInterval-length)) == nil {
+		for timing.Sleep(ctx, length+vary(meanInterval-length)) == nil {
 			p.do(ctx, order{IsPause: true, Millis: length.Milliseconds()})
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const clusterSize = 3
@@ -89,7 +89,7 @@ func (s *stores) handOffUntil(ctx context.Context, end time.Time) error {
 		return nil
 	}
 	for next := time.Now().Add(handoffInterval); next.Before(end); next = next.Add(handoffInterval) {
-		if err := wait.Sleep(ctx, time.Until(next)); err != nil {
+		if err := timing.Sleep(ctx, time.Until(next)); err != nil {
 			return err
 		}
 		if err := replaceFirst(ctx, s.moving); err != nil {

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/limiter"
 )
@@ -63,7 +63,7 @@ func (o order) carryOut(ctx context.Context, group *limiter.Group, key string) e
 	defer hold.Settle(o.Cost)
 	announce(started, o.ID)
 	defer announce(ended, o.ID)
-	return wait.Sleep(ctx, length)
+	return timing.Sleep(ctx, length)
 }
 
 func announce(event string, id int) { fmt.Println(event, id, time.Now().UnixMilli()) }

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Port is where a node can be reached.
@@ -43,7 +43,7 @@ var openings = [...]string{
 // Garbage sends nonsense to a port until ctx ends.
 func Garbage(ctx context.Context, p Port, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 3))
-	wait.Every(ctx, each, func() { throw(ctx, p, piece(r)) })
+	timing.Every(ctx, each, func() { throw(ctx, p, piece(r)) })
 }
 
 func piece(r *rand.Rand) []byte {
@@ -83,7 +83,7 @@ func SlowHeaders(ctx context.Context, p Port, connections int) {
 		open.Go(func() {
 			for ctx.Err() == nil {
 				if !dribble(ctx, p) {
-					_ = wait.Sleep(ctx, patience)
+					_ = timing.Sleep(ctx, patience)
 				}
 			}
 		})
@@ -101,7 +101,7 @@ func dribble(ctx context.Context, p Port) bool {
 	if _, err := io.WriteString(conn, "POST /v1/check HTTP/1.1\r\nX-Slow: "); err != nil {
 		return true
 	}
-	for wait.Sleep(ctx, drip) == nil {
+	for timing.Sleep(ctx, drip) == nil {
 		if _, err := conn.Write([]byte("a")); err != nil {
 			return true
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/load"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // How a load balancer asks after a node: clients are sent only to those that
@@ -50,7 +50,7 @@ func (n *Node) probe(ctx context.Context) {
 	if n.cluster.Service != nil {
 		interval = probePodEvery
 	}
-	wait.Every(ctx, interval, func() { n.probed(n.readiness(ctx)) })
+	timing.Every(ctx, interval, func() { n.probed(n.readiness(ctx)) })
 }
 
 var errDown = errors.New("down")

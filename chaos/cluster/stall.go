@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Stall stops the node's process for d, or until ctx ends. Unlike Pause, it does not change the node's state, so
@@ -24,7 +24,7 @@ func (n *Node) Stall(ctx context.Context, d time.Duration) error {
 	if err := proc.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	_ = wait.Sleep(ctx, d)
+	_ = timing.Sleep(ctx, d)
 	err := n.endStall(proc)
 	h.Mark(history.Event{At: began, Took: h.Now() - began, Kind: history.Stalled, Node: n.Number, Text: n.Name})
 	return err

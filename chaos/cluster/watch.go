@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // How often the nodes are looked at, and how long one may take to answer: a node
@@ -27,7 +27,7 @@ func (c *Cluster) Watch(ctx context.Context) {
 	if c.Service != nil {
 		interval = watchPodsEvery
 	}
-	wait.Every(ctx, interval, func() { c.sampleAll(ctx) })
+	timing.Every(ctx, interval, func() { c.sampleAll(ctx) })
 }
 
 func (c *Cluster) sampleAll(ctx context.Context) {

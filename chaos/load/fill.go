@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Filling is fast, but must not starve the nodes: a check that waits for the
@@ -42,7 +42,7 @@ func (c *Clients) Fill(ctx context.Context, keys []uint32) error {
 			return fmt.Errorf("%d of %d keys were not refused by their owner in time; the last error: %s", len(left), len(keys), c.LastError())
 		}
 		if len(left) == before && !admitted {
-			_ = wait.Sleep(ctx, pause)
+			_ = timing.Sleep(ctx, pause)
 		}
 	}
 	return nil

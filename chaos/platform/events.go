@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Scale starts or stops pods, all at once, so that the given number of replicas runs.
@@ -58,7 +58,7 @@ func (p *Platform) CrashingRelease(ctx context.Context, count, crashes int) erro
 		if err := cluster.AwaitRefused(ctx, crashMessage, nodes(pods)...); err != nil {
 			return err
 		}
-		if err := wait.Sleep(ctx, restartDelay); err != nil {
+		if err := timing.Sleep(ctx, restartDelay); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/netns"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // A pod has its network and its sidecar for this long before its program starts, and after its program has exited.
@@ -116,7 +116,7 @@ func (p *Platform) start(ctx context.Context, count int) error {
 	if err != nil {
 		return err
 	}
-	if err := wait.Sleep(ctx, setupTime); err != nil {
+	if err := timing.Sleep(ctx, setupTime); err != nil {
 		return err
 	}
 	if err := p.Cluster.Start(0, nodes(pods)...); err != nil {
@@ -141,7 +141,7 @@ func (p *Platform) stopOne(ctx context.Context, pod *pod) error {
 	if err := cluster.Await(ctx, pod.exited); err != nil {
 		return err
 	}
-	if err := wait.Sleep(ctx, teardownTime); err != nil {
+	if err := timing.Sleep(ctx, teardownTime); err != nil {
 		return err
 	}
 	p.setState(pod, removed)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -60,7 +60,7 @@ func (st *stage) awaitUsage(ctx context.Context, d time.Duration, isRight func(u
 	began := time.Now()
 	unsettled := began
 	for {
-		if err := wait.Sleep(ctx, auditEvery); err != nil {
+		if err := timing.Sleep(ctx, auditEvery); err != nil {
 			return err
 		}
 		usage, err := st.readUsage(ctx)

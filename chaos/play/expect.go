@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // expect waits, and notes the stretch for the judge.
@@ -18,7 +18,7 @@ func (st *stage) expect(ctx context.Context, e *scenario.Expect, line int) error
 	for _, n := range st.cluster.Running() {
 		noted.Nodes = append(noted.Nodes, n.Number)
 	}
-	if err := wait.Sleep(ctx, e.For); err != nil {
+	if err := timing.Sleep(ctx, e.For); err != nil {
 		return err
 	}
 	leased, foreign, err := st.leased(ctx, e)

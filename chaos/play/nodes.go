@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/keyspace"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 func (st *stage) join(ctx context.Context, j *scenario.Join) error {
@@ -94,7 +94,7 @@ func (st *stage) pause(ctx context.Context, p *scenario.Pause) error {
 			return err
 		}
 	}
-	if err := wait.Sleep(ctx, p.For); err != nil {
+	if err := timing.Sleep(ctx, p.For); err != nil {
 		return err
 	}
 	for _, n := range nodes {
@@ -130,7 +130,7 @@ func (st *stage) restartOne(ctx context.Context, n *cluster.Node, r *scenario.Re
 	if err := gone(ctx, exitTime, one); err != nil {
 		return err
 	}
-	if err := wait.Sleep(ctx, r.Down); err != nil {
+	if err := timing.Sleep(ctx, r.Down); err != nil {
 		return err
 	}
 	if st.From != "" {

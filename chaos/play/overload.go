@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/overload"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -98,7 +98,7 @@ func (st *stage) runPhases(ctx context.Context, o *scenario.Overload, load overl
 		}
 		result.Phases = append(result.Phases, phase)
 	}
-	if err := wait.Sleep(ctx, recoveryTime); err != nil {
+	if err := timing.Sleep(ctx, recoveryTime); err != nil {
 		return result, err
 	}
 	result.Recovery, err = st.offer(ctx, load, lightShare*result.PeakBefore, lightTime)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Progress is how far a run is.
@@ -53,7 +53,7 @@ func (st *stage) report(ctx context.Context) {
 	if st.Progress == nil {
 		return
 	}
-	wait.Every(ctx, time.Second, func() { st.Progress(st.progress()) })
+	timing.Every(ctx, time.Second, func() { st.Progress(st.progress()) })
 }
 
 func (st *stage) progress() Progress {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // random does one harm after another, each to keys of its own, which are used up
@@ -29,7 +29,7 @@ func (st *stage) random(ctx context.Context, r *scenario.Random) error {
 
 func (st *stage) trial(ctx context.Context, r *scenario.Random, kind string) error {
 	st.keys.Fresh()
-	if err := wait.Sleep(ctx, r.Pause); err != nil {
+	if err := timing.Sleep(ctx, r.Pause); err != nil {
 		return err
 	}
 	if err := st.harm(ctx, kind); err != nil {
@@ -80,7 +80,7 @@ func (st *stage) cutOne(ctx context.Context) error {
 	if err := st.cut(cut); err != nil {
 		return err
 	}
-	if err := wait.Sleep(ctx, st.upTo(longestCut)); err != nil {
+	if err := timing.Sleep(ctx, st.upTo(longestCut)); err != nil {
 		return err
 	}
 	if err := st.heal(); err != nil {

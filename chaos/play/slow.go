@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // throttle limits the CPU time of nodes.
@@ -23,7 +23,7 @@ func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
 	if t.For == 0 {
 		return nil
 	}
-	if err := wait.Sleep(ctx, t.For); err != nil {
+	if err := timing.Sleep(ctx, t.For); err != nil {
 		return err
 	}
 	return limitCPU(nodes, 0)

@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 func (st *stage) steps(ctx context.Context, steps []scenario.Step) error {
@@ -55,7 +55,7 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	case s.Flood != nil:
 		return within(ctx, s.Flood.Within, func(ctx context.Context) error { return st.clients.Flood(ctx, st.keys.Once()) })
 	case s.Wait > 0:
-		return wait.Sleep(ctx, s.Wait)
+		return timing.Sleep(ctx, s.Wait)
 	case s.Fresh:
 		st.keys.Fresh()
 	case s.Forget:

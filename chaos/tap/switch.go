@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -59,7 +59,7 @@ func New(seed uint64) *Switch {
 
 // rouse has the writer look again.
 func (p *plug) rouse() {
-	wait.Signal(p.wake)
+	timing.Signal(p.wake)
 }
 
 // Plug connects a machine and returns the number of its port, from 0 on. The

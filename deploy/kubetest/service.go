@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -131,7 +131,7 @@ func rollBackAtOnce(ctx context.Context, ns *namespace) error {
 // It first lets the answers from before the rollback expire. A new pod cannot be refused by pods that DNS does not list.
 func changeSecret(secret string) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
-		if err := wait.Sleep(ctx, dnsCacheTime); err != nil {
+		if err := timing.Sleep(ctx, dnsCacheTime); err != nil {
 			return err
 		}
 		if err := errors.Join(ns.setSecrets(ctx, rand.Text(), ""), ns.kubectl(ctx, "rollout restart "+deployment)); err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Each key is checked once a second.
@@ -167,7 +167,7 @@ func (t *traffic) takeCounts() counts {
 func await(ctx context.Context, try func() error) error {
 	err := try()
 	for err != nil {
-		if wait.Sleep(ctx, 500*time.Millisecond) != nil {
+		if timing.Sleep(ctx, 500*time.Millisecond) != nil {
 			return fmt.Errorf("gave up waiting: %w", err)
 		}
 		next := try()

@@ -14,9 +14,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/overload/recovery"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -106,7 +106,7 @@ const expireEvery = 5 * time.Second
 func (p *Pool) dropDeparted() {
 	for {
 		select {
-		case <-wait.NextMultiple(expireEvery):
+		case <-timing.NextMultiple(expireEvery):
 			for _, m := range p.addresses.expire(time.Now()) {
 				p.drop(m)
 			}

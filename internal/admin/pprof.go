@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -55,7 +55,7 @@ func cpuProfile(w http.ResponseWriter, r *http.Request) error {
 		return front.NewProblem(http.StatusConflict, "", "another profile is being recorded; try again when it has finished")
 	}
 	defer pprof.StopCPUProfile()
-	_ = wait.Sleep(r.Context(), time.Duration(seconds)*time.Second)
+	_ = timing.Sleep(r.Context(), time.Duration(seconds)*time.Second)
 	return nil
 }
 

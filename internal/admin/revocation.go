@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // reauthorizeEvery is how often the token of a request in progress is checked again. A listing, a backup or a profile
@@ -38,7 +38,7 @@ func (s *server) endOnRevocation(w http.ResponseWriter, r *http.Request) (_ *htt
 
 // awaitRevocation returns why the request is no longer authorized, or nil when ctx ends.
 func (s *server) awaitRevocation(ctx context.Context, r *http.Request, needed permission) error {
-	for wait.Sleep(ctx, reauthorizeEvery) == nil {
+	for timing.Sleep(ctx, reauthorizeEvery) == nil {
 		if err := s.guard.authorize(r, s.guard.identify(r), needed); err != nil {
 			return err
 		}

@@ -3,7 +3,7 @@ package engine
 import (
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -96,5 +96,5 @@ func (o *OpenRequests) isOver() bool {
 }
 
 func ring(bell chan<- struct{}) {
-	wait.Signal(bell)
+	timing.Signal(bell)
 }

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -52,7 +52,7 @@ func (l *losses) report(n *Node) listing.Report {
 
 // run keeps the losses of a node up to date until ctx ends.
 func (l *losses) run(ctx context.Context, n *Node) {
-	wait.Every(ctx, reviewLossesEvery, func() {
+	timing.Every(ctx, reviewLossesEvery, func() {
 		l.collect(n)
 		if len(l.Report().Losses) == 0 {
 			return

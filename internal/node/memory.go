@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/budget"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -43,7 +43,7 @@ func newMemoryAlarm(cfg *Config) *memoryAlarm {
 }
 
 // noteRefusal does not block.
-func (a *memoryAlarm) noteRefusal() { wait.Signal(a.refusals) }
+func (a *memoryAlarm) noteRefusal() { timing.Signal(a.refusals) }
 
 func (a *memoryAlarm) run(ctx context.Context) {
 	for {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -93,7 +93,7 @@ func (n *Node) stepDownIfDiskFails(ctx context.Context) {
 		return
 	}
 	for !n.disk.Failing() || !anySucceeded(n.flushOthers(ctx, n.driver.StandsInFor(), diskTestTime)) {
-		if wait.Sleep(ctx, diskWatchInterval) != nil {
+		if timing.Sleep(ctx, diskWatchInterval) != nil {
 			return
 		}
 	}

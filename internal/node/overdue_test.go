@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -19,7 +19,7 @@ func TestAHungOwnerDelaysARegionOnlyOnce(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			began := time.Now()
-			overdue.ask(ctx, id, func(ctx context.Context) error { return wait.Sleep(ctx, takes) })
+			overdue.ask(ctx, id, func(ctx context.Context) error { return timing.Sleep(ctx, takes) })
 			if time.Since(began) != want {
 				t.Errorf("waited %v for %s, want %v", time.Since(began), id, want)
 			}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -23,7 +23,7 @@ func (n *Node) newRecorder() *watch.Recorder {
 
 // runRecorder advances the recorder at every step until ctx ends.
 func (n *Node) runRecorder(ctx context.Context) {
-	wait.Every(ctx, status.Step, n.recorder.Advance)
+	timing.Every(ctx, status.Step, n.recorder.Advance)
 }
 
 // showValue hashes a value that may be an API key if this node hashes names. Envoy does not say which values are secrets.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/volume"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
@@ -67,7 +67,7 @@ func (n *Node) adoptAbandonedSlots(ctx context.Context) {
 
 func (n *Node) keepAdopting(ctx context.Context) {
 	adopt := func(dir string) error { return n.disk.Adopt(ctx, dir) }
-	for failed := false; wait.Sleep(ctx, adoptEvery) == nil; {
+	for failed := false; timing.Sleep(ctx, adoptEvery) == nil; {
 		err := n.cfg.slot.AdoptAbandoned(adopt)
 		if err != nil && !failed && ctx.Err() == nil {
 			n.cfg.Logger.Warn("cannot take over the counters that another instance has left in the data directory; retrying", "error", err)

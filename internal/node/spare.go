@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -33,7 +33,7 @@ func (n *Node) drainToSpare(ctx context.Context) error {
 	waiting, cancel := context.WithTimeout(ctx, spareTime)
 	defer cancel()
 	for n.awaitsSpare() {
-		if wait.Sleep(waiting, pollEvery) != nil {
+		if timing.Sleep(waiting, pollEvery) != nil {
 			break
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -47,7 +47,7 @@ func (n *Node) decidesCounters() bool {
 
 // findSuccessor waits until another node serves. It returns false if ctx ends, or if a fresh answer of DNS leads to nobody.
 func (n *Node) findSuccessor(ctx context.Context) bool {
-	for round := 0; wait.Sleep(ctx, pollEvery) == nil; round++ {
+	for round := 0; timing.Sleep(ctx, pollEvery) == nil; round++ {
 		sight := n.roster.Sight()
 		switch {
 		case slices.ContainsFunc(n.others(), membership.Member.Owns):

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
 
@@ -176,7 +176,7 @@ func (n *Node) awaitDataDir(ctx context.Context) bool {
 func (n *Node) claimWithin(ctx context.Context, timeout time.Duration, isOver func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	for wait.Sleep(ctx, pollEvery) == nil {
+	for timing.Sleep(ctx, pollEvery) == nil {
 		claim, err := disk.Claim(n.cfg.DataDir)
 		if err == nil {
 			n.tenancy.claim = claim
@@ -258,7 +258,7 @@ func (n *Node) leaveToTenant(ctx context.Context) error {
 func (n *Node) answerFollowers(ctx context.Context) {
 	for {
 		select {
-		case <-wait.NextMultiple(answerEvery):
+		case <-timing.NextMultiple(answerEvery):
 		case <-ctx.Done():
 			return
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -16,5 +16,5 @@ func (n *Node) Wait(ctx context.Context, req limit.Request) error {
 
 // sleep ends early if the node leaves.
 func (n *Node) sleep(ctx context.Context, d time.Duration) error {
-	return wait.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft)
+	return timing.SleepUnless(ctx, d, n.life.Closing(), forward.ErrLeft)
 }

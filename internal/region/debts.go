@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -77,6 +77,6 @@ func (r *Regions) audit(ctx context.Context) {
 		spreading = changed || spreading && !spread
 		audited = p
 		auditedNaming = naming
-		_ = wait.Sleep(ctx, helloEvery/2+auditRest*time.Duration(r.cfg.Now()-began))
+		_ = timing.Sleep(ctx, helloEvery/2+auditRest*time.Duration(r.cfg.Now()-began))
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/lease/leaserpc"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
-	"github.com/ringlimit/ringlimit/internal/wait"
 )
 
 const (
@@ -164,7 +164,7 @@ func (l *link) borrow(ctx context.Context, requests []borrow.Request) []*borrow.
 		if replies, err := leaserpc.Ask(ctx, client, requests); err == nil {
 			return replies
 		}
-		wait.Signal(l.doubt)
+		timing.Signal(l.doubt)
 	}
 	return make([]*borrow.Reply, len(requests))
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/lease/leaserpc"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -89,7 +89,7 @@ func New(cfg Config) *Regions {
 }
 
 // RulesChanged says that other rules are in force. It never blocks.
-func (r *Regions) RulesChanged() { wait.Signal(r.news) }
+func (r *Regions) RulesChanged() { timing.Signal(r.news) }
 
 // Run keeps the links and the cluster's record, and borrows, until ctx ends.
 func (r *Regions) Run(ctx context.Context) {
@@ -131,7 +131,7 @@ func (r *Regions) Meet(ctx context.Context) {
 		case <-r.stepped:
 			return
 		case <-time.After(borrow.Gathering):
-			wait.Signal(r.news)
+			timing.Signal(r.news)
 		case <-ctx.Done():
 			return
 		}
@@ -156,7 +156,7 @@ func (r *Regions) step(ctx context.Context) {
 	}
 	r.cfg.Table.SetLenders(lenders)
 	if r.linked(p) && r.record(p, ls.heard()) && tried {
-		wait.Signal(r.stepped)
+		timing.Signal(r.stepped)
 	}
 	if tried {
 		r.logWarnings()
@@ -178,7 +178,7 @@ func (r *Regions) connect(ctx context.Context, p *parts) *links {
 	ctx, ls.stop = context.WithCancel(ctx)
 	for _, region := range list {
 		if region.Name != r.cfg.Name && !region.Gone {
-			l := newLink(&r.cfg, region, &r.catalogs, func() { wait.Signal(r.news) })
+			l := newLink(&r.cfg, region, &r.catalogs, func() { timing.Signal(r.news) })
 			ls.all = append(ls.all, l)
 			ls.running.Go(func() { l.run(ctx) })
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -131,7 +131,7 @@ func (l *local) settle(c owner.Call, byFallback bool) {
 
 // tendHolds lets the shares forget their settled holds, until ctx ends.
 func (l *local) tendHolds(ctx context.Context) {
-	wait.Every(ctx, time.Second, func() { l.shares.TendHolds(l.clock.Now(), holder) })
+	timing.Every(ctx, time.Second, func() { l.shares.TendHolds(l.clock.Now(), holder) })
 }
 
 var errNoServer = errors.New("no server has answered")

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -79,7 +79,7 @@ func peekUntilReached(ctx context.Context, c *client.Client, req limit.Request) 
 		if !errors.Is(err, client.ErrUnavailable) || refusesToken(err) || time.Until(deadline) < 5*peekEvery {
 			return err
 		}
-		if wait.Sleep(ctx, peekEvery) != nil {
+		if timing.Sleep(ctx, peekEvery) != nil {
 			return err
 		}
 	}

@@ -29,7 +29,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 	"github.com/ringlimit/ringlimit/internal/server/tracing"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Options are what a server needs besides its settings. Only Log is required.
@@ -243,7 +243,7 @@ func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error 
 			interval *= 2 // an idle node wakes up at these times anyway
 		}
 		select {
-		case <-wait.NextMultiple(interval):
+		case <-timing.NextMultiple(interval):
 			s.updateHealth()
 			if !serving && node.Serving() == nil {
 				serving = true
@@ -276,7 +276,7 @@ func (s *Server) watchRules(ctx context.Context) {
 				continue
 			}
 			watch.Await(ctx, log, func() { file.Reload(s.editor) })
-		case <-wait.NextMultiple(interval):
+		case <-timing.NextMultiple(interval):
 			if file != nil {
 				watch.Await(ctx, log, func() { file.Poll(s.editor) })
 			}

@@ -11,8 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -203,7 +203,7 @@ func (v *View) awaitLookup(ctx context.Context, f *findings, lookUp func() (stat
 		if err != nil || !found.Incomplete || f.isIncomplete() || try == lookupTries || v.cfg.Now().After(deadline) {
 			return found, err
 		}
-		if err := wait.Sleep(ctx, retryPause); err != nil {
+		if err := timing.Sleep(ctx, retryPause); err != nil {
 			return status.Lookup{}, err
 		}
 	}

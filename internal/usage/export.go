@@ -14,9 +14,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -256,7 +256,7 @@ func (x *export) awaitRows(ctx context.Context, limits []tierLimit) ([]row, erro
 		if v.cfg.Now().After(deadline) {
 			return nil, fmt.Errorf("the owner of a counter of the rule %s did not answer for %v", rows[missing].Rule, listing.Patience)
 		}
-		if err := wait.Sleep(ctx, retryPause); err != nil {
+		if err := timing.Sleep(ctx, retryPause); err != nil {
 			return nil, err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -24,7 +24,7 @@ type QuotaEvents interface {
 // LogQuotaEvents logs the table's quota events until ctx ends.
 func (v *View) LogQuotaEvents(ctx context.Context, table QuotaEvents, logger *slog.Logger) {
 	log := &quotaLog{view: v, table: table, logger: logger}
-	wait.Every(ctx, time.Second, func() { log.write(ctx, v.cfg.Now()) })
+	timing.Every(ctx, time.Second, func() { log.write(ctx, v.cfg.Now()) })
 	log.write(ctx, v.cfg.Now().Add(owner.QuotaEventDelay))
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -174,7 +175,7 @@ func (l *Loop) sleep(ctx context.Context, d time.Duration) error {
 	case d <= 0:
 		return ctx.Err()
 	case l.Sleep == nil:
-		return Sleep(ctx, d)
+		return timing.Sleep(ctx, d)
 	}
 	return l.Sleep(ctx, d)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -185,7 +185,7 @@ func (g *Gossip) Update(change func(*membership.Member)) error {
 }
 
 func (g *Gossip) scheduleRepeat() {
-	wait.Signal(g.announced)
+	timing.Signal(g.announced)
 }
 
 // repeatAnnouncements announces everything a second time, a moment later. memberlist v0.7.0 can

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -37,7 +37,7 @@ func (g *Gossip) isOwnAddress(addr netip.AddrPort) bool {
 // claimHome waits until the home port is free, and accepts joins there until the node is closed.
 func (g *Gossip) claimHome() {
 	lastJoining := time.Now()
-	for pause := claimHomeEvery; wait.Sleep(g.ctx, pause) == nil && !g.hasLeft(); {
+	for pause := claimHomeEvery; timing.Sleep(g.ctx, pause) == nil && !g.hasLeft(); {
 		transport, err := g.openHome()
 		if err == nil {
 			g.hasHome.Store(true)

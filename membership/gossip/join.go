@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
@@ -82,7 +82,7 @@ func (g *Gossip) Join(ctx context.Context) error {
 
 // hurry has rejoin look at once whether an address has not been tried yet.
 func (g *Gossip) hurry() {
-	wait.Signal(g.joined)
+	timing.Signal(g.joined)
 }
 
 // rejoin regularly dials join addresses and lost members that are not in the view. Nothing else

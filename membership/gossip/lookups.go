@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // lookups resolves the names in Config.Join in the background. A resolver may take many seconds, for
@@ -50,7 +50,7 @@ func (l *lookups) finish(host string, ips []netip.Addr, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byHost[host].overdue {
-		wait.Signal(l.late)
+		timing.Signal(l.late)
 	}
 	*l.byHost[host] = lookup{ips: ips, err: err, unused: true}
 }

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -54,7 +54,7 @@ func newRoster(self membership.Member) *roster {
 }
 
 func (r *roster) markDirty() {
-	wait.Signal(r.dirty)
+	timing.Signal(r.dirty)
 }
 
 // put records a boot that joined or changed.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // awakeRounds is how many empty rounds of gossip follow a sign of news. memberlist may queue the news a moment later.
@@ -66,7 +66,7 @@ func (s *sleeper) sleepIfEmpty(room int) {
 
 // wake never blocks.
 func (s *sleeper) wake() {
-	wait.Signal(s.news)
+	timing.Signal(s.news)
 }
 
 func (s *sleeper) stop() { close(s.stopped) }

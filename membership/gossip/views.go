@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -13,14 +13,14 @@ import (
 func (g *Gossip) publishViews(last membership.View) {
 	check := time.NewTicker(namesakeGrace)
 	defer check.Stop()
-	udp := wait.NextMultiple(udpCheckEvery)
+	udp := timing.NextMultiple(udpCheckEvery)
 	done := logged{}
 	for {
 		select {
 		case <-g.ctx.Done():
 			return
 		case <-udp:
-			udp = wait.NextMultiple(udpCheckEvery)
+			udp = timing.NextMultiple(udpCheckEvery)
 			g.checkUDP(last)
 			continue
 		case <-check.C:

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // LeadIn is the load that precedes the measured slice of a turn. Servers put off some work, such as
@@ -90,10 +90,10 @@ func (t Turn) Run(ctx context.Context, checkers []Checker, read func() (Usage, e
 		})
 	})
 
-	_ = wait.Sleep(running, LeadIn)
+	_ = timing.Sleep(running, LeadIn)
 	s, err := Observe(read, func() {
 		measuring.Store(true)
-		_ = wait.Sleep(running, t.Slice)
+		_ = timing.Sleep(running, t.Slice)
 		measuring.Store(false)
 	})
 	stop()
@@ -134,7 +134,7 @@ func (t Turn) pace(ctx context.Context, due chan<- bool) {
 // Staggered is like [senders.Every], but each sender starts at a random time, so that they do not all send at once.
 func Staggered(interval time.Duration) senders.Pace {
 	return func(ctx context.Context) func() bool {
-		if err := wait.Sleep(ctx, rand.N(interval)); err != nil {
+		if err := timing.Sleep(ctx, rand.N(interval)); err != nil {
 			return func() bool { return false }
 		}
 		return senders.Every(interval)(ctx)

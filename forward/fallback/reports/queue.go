@@ -17,7 +17,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -166,7 +166,7 @@ func (q *Queue) reserve(bytes int, memory int64) bool {
 		return false
 	}
 	if q.IsEmpty() {
-		wait.Signal(q.filled)
+		timing.Signal(q.filled)
 	}
 	q.used.Add(int64(bytes))
 	return true

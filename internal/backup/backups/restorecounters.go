@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -83,7 +83,7 @@ func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) err
 		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
 			return err
 		}
-		if err := wait.Sleep(ctx, pause); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/advice/consequence"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // restoreRules writes the backup's rules and naming key, and returns when all members use them.
@@ -125,7 +125,7 @@ func (r *restore) awaitMembers(ctx context.Context, unreached []string) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("no counters were restored, because the rules have not reached %s; try again", strings.Join(unreached, ", "))
 		}
-		if err := wait.Sleep(ctx, longestRestorePause); err != nil {
+		if err := timing.Sleep(ctx, longestRestorePause); err != nil {
 			return err
 		}
 		unreached = r.backups.Rules.Confirm().UnreachedNodes

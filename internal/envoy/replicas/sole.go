@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // lookEvery is how often a Sole asks the load balancer.
@@ -53,7 +53,7 @@ func (s *Sole) Run(ctx context.Context, log *slog.Logger) {
 			log.Error("this instance is not ready, because it has no secret and another instance is serving; set RINGLIMIT_SECRET_FILE on all of them", "instance", rival)
 		}
 		logged = rival
-		if wait.Sleep(ctx, lookEvery) != nil {
+		if timing.Sleep(ctx, lookEvery) != nil {
 			return
 		}
 	}

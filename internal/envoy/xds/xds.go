@@ -26,7 +26,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const typeURL = "type.googleapis.com/ratelimit.config.ratelimit.v3.RateLimitConfig"
@@ -76,7 +76,7 @@ func (c *Client) Run(ctx context.Context) {
 			told = err.Error()
 			c.report(err)
 		}
-		_ = wait.Sleep(ctx, between/2+rand.N(between/2))
+		_ = timing.Sleep(ctx, between/2+rand.N(between/2))
 	}
 }
 
@@ -124,7 +124,7 @@ func (c *Client) follow(ctx context.Context, heard func()) error {
 		heard()
 		nonce = resp.nonce
 		if refusal != nil && resp.version == last.version && resp.sum == last.sum {
-			_ = wait.Sleep(ctx, refusalPause)
+			_ = timing.Sleep(ctx, refusalPause)
 			if last.problem != nil {
 				continue // the same resources have the same problem; a failure of Apply may pass
 			}

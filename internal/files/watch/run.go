@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Interval is how often files are usually polled.
@@ -24,7 +24,7 @@ func Run(ctx context.Context, log *slog.Logger, poll func()) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-wait.NextMultiple(Interval):
+		case <-timing.NextMultiple(Interval):
 			Await(ctx, log, poll)
 		}
 	}

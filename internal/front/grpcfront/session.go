@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/requests"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -141,7 +141,7 @@ func (all *sessions) end(ctx context.Context) {
 	moving := false
 	all.each(func(s *session) { moving = moving || s.moving })
 	if moving {
-		_ = wait.Sleep(ctx, handOverTime)
+		_ = timing.Sleep(ctx, handOverTime)
 	}
 	all.each((*session).end)
 }

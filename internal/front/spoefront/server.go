@@ -33,7 +33,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Config configures a [Server]. Only Checker is required.
@@ -113,7 +113,7 @@ func (s *Server) Serve(l net.Listener) error {
 		case errors.Is(err, net.ErrClosed):
 			return err
 		default:
-			_ = wait.Sleep(s.stopping, acceptPause) // the next Accept tells of a stop
+			_ = timing.Sleep(s.stopping, acceptPause) // the next Accept tells of a stop
 		}
 	}
 }

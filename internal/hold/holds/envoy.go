@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -92,7 +92,7 @@ func (e *Envoy) settleWithRetries(ctx context.Context, s descriptor.Settlement) 
 			e.logger.Debug("cannot settle the hold of an Envoy request", "error", err)
 			return
 		}
-		if wait.Sleep(ctx, settlePause) != nil {
+		if timing.Sleep(ctx, settlePause) != nil {
 			return
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -56,13 +56,13 @@ func (s *Service) Run(ctx context.Context) {
 	var hurrying sync.WaitGroup
 	hurrying.Go(func() { s.hurryReports(ctx) })
 	defer hurrying.Wait()
-	timer := time.NewTimer(wait.UntilMultiple(time.Now(), hold.TendEvery))
+	timer := time.NewTimer(timing.UntilMultiple(time.Now(), hold.TendEvery))
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
 			s.tend(s.cfg.Now())
-			timer.Reset(wait.UntilMultiple(time.Now(), s.tendInterval()))
+			timer.Reset(timing.UntilMultiple(time.Now(), s.tendInterval()))
 		case <-ctx.Done():
 			return
 		}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
@@ -60,7 +60,7 @@ func (s *surveyor) fresh(ctx context.Context) *survey {
 	if latest.number > before {
 		return latest
 	}
-	if err := wait.Sleep(ctx, surveyEvery-time.Since(latest.began)); err != nil {
+	if err := timing.Sleep(ctx, surveyEvery-time.Since(latest.began)); err != nil {
 		return &survey{missing: err}
 	}
 	latest = s.askAll(context.WithoutCancel(ctx)) // other callers may be waiting for the result

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 )
@@ -54,7 +54,7 @@ func (j *Joiner) rest(ctx context.Context, members int) {
 	}
 	over := time.After(time.Duration(members)*restPerMember + j.cfg.Driver.Patience())
 	served := slices.ContainsFunc(j.cfg.Roster.Others(), membership.Member.Owns)
-	defer wait.Signal(j.changed)
+	defer timing.Signal(j.changed)
 	for {
 		select {
 		case <-j.changed:
@@ -166,7 +166,7 @@ func (j *Joiner) askOneToConnect(ctx context.Context, m membership.Member, slots
 		if err == nil || errors.Is(err, peerrpc.ErrUnreached) {
 			return err
 		}
-		if wait.Sleep(ctx, pause) != nil {
+		if timing.Sleep(ctx, pause) != nil {
 			return err
 		}
 	}

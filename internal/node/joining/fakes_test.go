@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/discovery"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -55,7 +55,7 @@ func (w *world) Serve(ctx context.Context) error {
 	w.record("serve")
 	f := w.now()
 	if f.acquireTime > 0 {
-		return wait.Sleep(ctx, f.acquireTime)
+		return timing.Sleep(ctx, f.acquireTime)
 	}
 	return f.serveErr
 }

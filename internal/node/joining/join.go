@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/membership/gossip"
@@ -83,12 +83,12 @@ func (j *Joiner) IsKeptOut() bool { return j.isKeptOut.Load() }
 func (j *Joiner) IsSpare() bool { return j.spare.Load() }
 
 // MembersChanged wakes the Joiner, because its next decision may differ.
-func (j *Joiner) MembersChanged() { wait.Signal(j.changed) }
+func (j *Joiner) MembersChanged() { timing.Signal(j.changed) }
 
 // Begin makes the node begin a cluster with the nodes that are here.
 func (j *Joiner) Begin() {
 	j.forceBegin.Store(true)
-	wait.Signal(j.changed)
+	timing.Signal(j.changed)
 }
 
 // Start starts the goroutine, which runs until ctx ends or Stop is called.
@@ -152,7 +152,7 @@ func (j *Joiner) run(ctx context.Context) {
 			j.watch(ctx)
 		case ctx.Err() == nil:
 			j.setProgress(Progress{Refused, err.Error(), j.progress.Load().Parts})
-			_ = wait.Sleep(ctx, silenceTime)
+			_ = timing.Sleep(ctx, silenceTime)
 		}
 	}
 }

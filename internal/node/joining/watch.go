@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -65,7 +65,7 @@ func (j *Joiner) watch(ctx context.Context) {
 // awaitNextCheck waits until the next check is due, or until this node is outnumbered or needed. The nodes of a cluster
 // should move together, since each has only some of the counters. It reports false if ctx ends.
 func (j *Joiner) awaitNextCheck(ctx context.Context, failures int) bool {
-	pause := wait.UntilMultiple(time.Now(), decideEvery)
+	pause := timing.UntilMultiple(time.Now(), decideEvery)
 	if failures > 0 {
 		pause = unreachedPause
 	}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/transfer"
 	"github.com/ringlimit/ringlimit/ring"
@@ -94,7 +94,7 @@ func (g *merger) isStranger(id membership.NodeID) bool {
 
 func (g *merger) begin(m *merge) {
 	g.current = m
-	wait.Signal(g.begun)
+	timing.Signal(g.begun)
 }
 
 func (g *merger) choose(all *ring.Ring) *ring.Ring {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner"
@@ -80,7 +80,7 @@ func (c *Cluster) awaitMerge(ctx context.Context) {
 			c.endMerge(m)
 			return
 		}
-		if wait.Sleep(ctx, mergeCheckEvery) != nil {
+		if timing.Sleep(ctx, mergeCheckEvery) != nil {
 			return
 		}
 	}

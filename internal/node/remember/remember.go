@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/hungdisk"
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/bootstrap"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -90,7 +90,7 @@ func (f *Files) mayWrite() bool { return f.cfg.DataDir != "" && !f.isFollowing()
 func (f *Files) List() *bootstrap.List { return f.list.Load() }
 
 // Review makes Run check whether the members or the cluster record have changed.
-func (f *Files) Review() { wait.Signal(f.listOutdated) }
+func (f *Files) Review() { timing.Signal(f.listOutdated) }
 
 // Run writes each change until ctx ends.
 func (f *Files) Run(ctx context.Context) { (&rememberer{files: f}).run(ctx) }

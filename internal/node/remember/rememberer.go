@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -36,7 +36,7 @@ func (r *rememberer) run(ctx context.Context) {
 		}
 		failed = err != nil
 		if failed {
-			wait.Signal(f.listOutdated)
+			timing.Signal(f.listOutdated)
 		} else if !changed {
 			continue
 		}
@@ -70,7 +70,7 @@ func (r *rememberer) pause(ctx context.Context) bool {
 			r.observe()
 		case <-end:
 			if outdated {
-				wait.Signal(f.listOutdated)
+				timing.Signal(f.listOutdated)
 			}
 			return true
 		case <-ctx.Done():

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
@@ -58,7 +58,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 	g, err := r.startGossipBeside(v)
 	for ; err != nil; g, err = r.startGossipBeside(v) {
 		r.cfg.Logger.Error("cannot restart gossip; retrying", "error", err)
-		if wait.Sleep(ctx, time.Second) != nil {
+		if timing.Sleep(ctx, time.Second) != nil {
 			return nil
 		}
 	}

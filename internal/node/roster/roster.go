@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/internal/node/discovery"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
@@ -101,7 +101,7 @@ func (r *Roster) NextView() *membership.View { return r.poolView.Load() }
 func (r *Roster) Discovery() *discovery.Watch { return &r.discovery }
 
 // Ignored tells the Roster that the other members remember a later process with this node's name.
-func (r *Roster) Ignored() { wait.Signal(r.ignored) }
+func (r *Roster) Ignored() { timing.Signal(r.ignored) }
 
 // ID returns the ID that the node has now, which changes if a later process takes its name.
 func (r *Roster) ID() membership.NodeID { return r.Me().ID }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/trust"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -136,7 +136,7 @@ func (s *secrets) hear(others []membership.Member, now time.Time) (accepted [][]
 		case here:
 		case h.missing.IsZero():
 			s.heard[who] = heard{h.accepts, now}
-			time.AfterFunc(lastWords, func() { wait.Signal(s.reconsider) })
+			time.AfterFunc(lastWords, func() { timing.Signal(s.reconsider) })
 		case now.Sub(h.missing) >= lastWords:
 			delete(s.heard, who)
 			continue
@@ -155,7 +155,7 @@ func (r *Roster) UseSecrets(given [][]byte) error {
 		return errNoSecret
 	}
 	r.secrets.trust.Give(derive(given))
-	wait.Signal(r.secrets.reconsider)
+	timing.Signal(r.secrets.reconsider)
 	return nil
 }
 
@@ -170,7 +170,7 @@ func (r *Roster) chooseSecret(members []membership.Member) {
 	changed := s.trust.Use(s.hear(others, time.Now()))
 	if changed {
 		log.Info("this node now uses another secret because all members accept it", "secret", s.trust.Used().ID.String())
-		wait.Signal(s.changed)
+		timing.Signal(s.changed)
 	}
 	g := r.gossip.Load()
 	if err := g.UseKeys(s.gossip()); err != nil {
@@ -203,7 +203,7 @@ func (r *Roster) renewConnections(ctx context.Context) {
 			return
 		}
 		r.parts.Pool.Renew(ctx)
-		wait.Signal(r.secrets.reconsider) // the router has to learn of them
+		timing.Signal(r.secrets.reconsider) // the router has to learn of them
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Calls is a Budget with its clock, for goroutines that repeat calls to other nodes. Its zero value allows every call.
@@ -34,7 +34,7 @@ func (c Calls) Take(waited time.Duration) bool {
 func (c Calls) Wait(ctx context.Context) {
 	began := time.Now()
 	for !c.Take(time.Since(began)) {
-		if wait.Sleep(ctx, burstTime) != nil {
+		if timing.Sleep(ctx, burstTime) != nil {
 			return
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -174,7 +174,7 @@ func (r *Rules) StoreFrom(ctx context.Context, id membership.NodeID) error {
 		if i := slices.IndexFunc(members, func(m membership.Member) bool { return m.ID == id }); i >= 0 {
 			return r.storeFrom(ctx, members[i])
 		}
-		if err := wait.Sleep(ctx, lookInterval); err != nil { // the member may have joined a moment ago
+		if err := timing.Sleep(ctx, lookInterval); err != nil { // the member may have joined a moment ago
 			return err
 		}
 	}

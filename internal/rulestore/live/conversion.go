@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // This file decides when a cluster begins to store hidden names. hiddenkeys.go converts the entries.
@@ -58,5 +58,5 @@ func (r *Rules) respellConfigured() {
 	if set := r.follower.respell(); r.provisional.Load() != nil {
 		r.provisional.Store(set)
 	}
-	wait.Signal(r.store.changed) // the others are told which rules this node has now
+	timing.Signal(r.store.changed) // the others are told which rules this node has now
 }

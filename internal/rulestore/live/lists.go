@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 func (r *Rules) expire(ctx context.Context) {
 	start := time.Now()
 	clock := newSteadyClock(start)
-	wait.Every(ctx, expiryInterval, func() {
+	timing.Every(ctx, expiryInterval, func() {
 		now := clock.read(time.Now(), time.Since(start))
 		r.mergeOwn(r.store.expired(now))
 		r.deleteEndedOverrides(now)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/overload/recovery"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -102,7 +102,7 @@ func (p *puller) run(ctx context.Context) {
 		case w := <-p.waiting:
 			w <- p.look(ctx) // there is room
 			continue
-		case <-wait.NextMultiple(pullRetry):
+		case <-timing.NextMultiple(pullRetry):
 		case <-ctx.Done():
 			return
 		}

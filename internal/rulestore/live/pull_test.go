@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/overload/recovery"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -93,7 +93,7 @@ func (p *pulling) join(id membership.NodeID, s Summary, give func(context.Contex
 	}
 	p.members, p.give[id] = members, give
 	p.mu.Unlock()
-	wait.Signal(p.news)
+	timing.Signal(p.news)
 	synctest.Wait()
 }
 
@@ -171,7 +171,7 @@ func TestPullTriesOnEachSecond(t *testing.T) {
 		a := storeWith(t, "a", "x")
 		p.join("a", a.Summary(), func(context.Context) ([]Entry, uint64, error) { return nil, 0, errors.New("out of reach") })
 		for range 50 { // news does not make it ask more often
-			wait.Signal(p.news)
+			timing.Signal(p.news)
 			time.Sleep(100 * time.Millisecond)
 		}
 		if n := p.times("a"); n < 4 || n > 6 || p.log.count("out of reach") != 1 || p.isEven() {

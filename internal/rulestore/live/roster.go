@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -68,7 +68,7 @@ func (ro *roster) see(members []membership.Member, now time.Time) {
 		}
 		delete(ro.away, name)
 	}
-	wait.Signal(ro.changed)
+	timing.Signal(ro.changed)
 }
 
 // names returns the nodes that are present or away.

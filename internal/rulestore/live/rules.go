@@ -17,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/overload/recovery"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status/history"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -105,7 +105,7 @@ func New(cfg Config) *Rules {
 	r.puller.retries = cfg.Retries
 	r.puller.merge = r.merge
 	r.provisional.Store(cfg.Initial)
-	wait.Signal(r.changed)
+	timing.Signal(r.changed)
 	return r
 }
 
@@ -189,7 +189,7 @@ func (r *Rules) Delete(name rules.EntityName, p Precondition) (was, is Entry, er
 func (r *Rules) Configure(set *rules.Set) ([]diff.Change, error) {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
-	defer wait.Signal(r.store.changed) // the others are told which rules this node has now
+	defer timing.Signal(r.store.changed) // the others are told which rules this node has now
 	set = r.store.spelled(set)
 	before := r.provisional.Load()
 	if before == nil || set == nil {
@@ -210,7 +210,7 @@ func (r *Rules) Rename(set *rules.Set) {
 	if r.provisional.Load() != nil {
 		r.provisional.Store(set)
 	}
-	wait.Signal(r.store.changed) // the others are told which rules this node has now
+	timing.Signal(r.store.changed) // the others are told which rules this node has now
 }
 
 // FileState says what became of the configured rules: FileBroken, FileWaiting, FileApplied, or
@@ -269,7 +269,7 @@ func (r *Rules) Run(ctx context.Context) {
 // MembersChanged says that Others gives other members now. It never blocks.
 func (r *Rules) MembersChanged() {
 	r.roster.see(r.cfg.Peers.Others(), time.Now())
-	wait.Signal(r.puller.news)
+	timing.Signal(r.puller.news)
 }
 
 // Begin puts the cluster's rules in force, or the initial ones where there are none. A
@@ -286,7 +286,7 @@ func (r *Rules) Begin(ctx context.Context) {
 		return
 	}
 	r.cfg.Logger.Error("cannot get the rules from any member; this node enforces only its configured rules, rejects rule changes, and keeps retrying")
-	wait.Signal(r.behind)
+	timing.Signal(r.behind)
 }
 
 // beginLate goes on where Begin has given up: it waits for the cluster's rules to come after
@@ -324,8 +324,8 @@ func (r *Rules) initialize() {
 	}
 	r.begun.Store(true)
 	r.store.keepHistory(time.Now)
-	wait.Signal(r.roster.changed)
-	wait.Signal(r.changed)
+	timing.Signal(r.roster.changed)
+	timing.Signal(r.changed)
 }
 
 // rulesCame is called when the store has the rules of the other members.
@@ -339,7 +339,7 @@ func (r *Rules) endProvisional() {
 	r.beginning.Lock()
 	defer r.beginning.Unlock()
 	if r.provisional.Swap(nil) != nil {
-		wait.Signal(r.changed)
+		timing.Signal(r.changed)
 	}
 }
 
@@ -350,7 +350,7 @@ func (r *Rules) follow(ctx context.Context) {
 	for {
 		select {
 		case <-due:
-			due = wait.NextMultiple(followInterval)
+			due = timing.NextMultiple(followInterval)
 			r.store.expireFormerCounters(time.Now())
 			r.store.endOverrides(time.Now())
 			r.store.saveAfterHang()
@@ -384,7 +384,7 @@ func (r *Rules) announce(ctx context.Context) {
 	for {
 		select {
 		case <-r.store.Changed():
-			wait.Signal(r.changed)
+			timing.Signal(r.changed)
 			r.cfg.Announce(r.Summary())
 		case <-ctx.Done():
 			return

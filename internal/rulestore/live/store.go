@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 	"github.com/ringlimit/ringlimit/internal/status/history"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -176,5 +176,5 @@ func (s *Store) noteRemoval(e stored) {
 // publish tells the reader of [Store.Changed] that the store has a new summary. s.mu is held.
 func (s *Store) publish() {
 	s.summary.Store(new(s.entries.Summary()))
-	wait.Signal(s.changed)
+	timing.Signal(s.changed)
 }

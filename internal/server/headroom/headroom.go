@@ -16,7 +16,7 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -61,7 +61,7 @@ func (t *tuner) run(ctx context.Context) {
 	defer t.apply(defaultPercent)
 	for {
 		select {
-		case now := <-wait.NextMultiple(interval):
+		case now := <-timing.NextMultiple(interval):
 			t.apply(t.choose(now))
 		case <-ctx.Done():
 			return

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/collections/each"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -77,7 +77,7 @@ func (k *Keeper) Load() {
 }
 
 // MembersChanged tells the Keeper to look for new members. It never blocks.
-func (k *Keeper) MembersChanged() { wait.Signal(k.membersChanged) }
+func (k *Keeper) MembersChanged() { timing.Signal(k.membersChanged) }
 
 // Run keeps the file and the other members up to date until ctx ends. It then saves the log for the last time.
 func (k *Keeper) Run(ctx context.Context) {
@@ -108,7 +108,7 @@ func (k *Keeper) pause(ctx context.Context) {
 	for {
 		select {
 		case <-k.membersChanged:
-			wait.Signal(k.cfg.Log.changed) // the next round follows the pause
+			timing.Signal(k.cfg.Log.changed) // the next round follows the pause
 			if k.seesNewMember() {
 				return
 			}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // Log is one node's copy of the history. It is safe for concurrent use.
@@ -39,7 +39,7 @@ func (l *Log) HideKeys() {
 		l.items = Merge(items)
 		l.revision++
 		l.hadKeys = l.revision
-		wait.Signal(l.changed)
+		timing.Signal(l.changed)
 	}
 }
 
@@ -59,7 +59,7 @@ func (l *Log) Add(item Item) {
 	if item.By != "" || item.Source != "" {
 		l.news++
 	}
-	wait.Signal(l.changed)
+	timing.Signal(l.changed)
 }
 
 // Merge adds the items of another log.
@@ -76,7 +76,7 @@ func (l *Log) take(items []Item) {
 	l.merge(items)
 	if !slices.EqualFunc(before, l.items, isSameCopy) {
 		l.revision++
-		wait.Signal(l.changed)
+		timing.Signal(l.changed)
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/transfer"
@@ -222,7 +222,7 @@ func (r *reader) retry(ctx context.Context, pause time.Duration, failure string,
 			r.gaveUp = true
 			return &status.IncompleteError{Reason: fmt.Sprintf("%s for %v: %v", failure, Patience, err)}
 		}
-		if err := wait.Sleep(ctx, pause); err != nil {
+		if err := timing.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

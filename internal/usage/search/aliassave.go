@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
-	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -38,11 +38,11 @@ func (a *Aliases) Run(ctx context.Context, table AliasTable) {
 	for {
 		for !a.saveAll(ctx, table) {
 			a.dropEnded(table.Now())
-			if wait.Sleep(ctx, retryPause) != nil {
+			if timing.Sleep(ctx, retryPause) != nil {
 				return
 			}
 		}
-		if wait.Sleep(ctx, savePause) != nil {
+		if timing.Sleep(ctx, savePause) != nil {
 			return
 		}
 		select {

@@ -1,4 +1,5 @@
-package wait
+// Package timing has the sleeps and periodic wake-ups of background work.
+package timing
 
 import (
 	"context"
