@@ -1,5 +1,5 @@
 // Package backup reads and writes the file that holds a cluster's rules and counters.
-// docs/internals/backup.md describes the format.
+// internal/backup/DESIGN.md describes the format.
 package backup
 
 import (

@@ -19,7 +19,7 @@ const (
 )
 
 // An Attempt decides one request of a waiter, from the time and the answers of the owners. It never sleeps.
-// docs/internals/waiting.md explains its rules.
+// internal/wait/DESIGN.md explains its rules.
 type Attempt struct {
 	*group
 	engine     *Engine

@@ -1,4 +1,4 @@
-// The nodes decide who goes next. See docs/internals/waiting.md.
+// The nodes decide who goes next. See internal/wait/DESIGN.md.
 import { clientClosed, mayPass, RinglimitError } from "../errors.js";
 import { Hold, type HoldCalls } from "../hold.js";
 import type { Decision } from "../types.js";
