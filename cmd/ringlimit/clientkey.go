@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -20,7 +19,7 @@ func bindLiteralKey(f *pflag.FlagSet, literal *bool) {
 func addressInKey(key string, literal bool) string {
 	req := limit.Request{Key: key, Literal: literal}
 	for _, bits := range []int{128, customer.DefaultIPv6Prefix} { // a single address, or a client's network
-		reader := clientname.Reader{IPv6Prefix: bits}
+		reader := customer.Reader{IPv6Prefix: bits}
 		if addr, ok := reader.Address(&req); ok {
 			return addr.String()
 		}
@@ -31,5 +30,5 @@ func addressInKey(key string, literal bool) string {
 // brokenAddress returns an error if a key on the command line looks like a mistyped address. A real client may have
 // such a key, so a command fails with this error only if it has found no client.
 func brokenAddress(key string, literal bool) error {
-	return clientname.CheckTyped(&limit.Request{Key: key, Literal: literal}, "add --literal")
+	return customer.CheckTyped(&limit.Request{Key: key, Literal: literal}, "add --literal")
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -33,7 +33,7 @@ func reachOf(n *node.Node, ban rules.ListEntry) (reach banReach) {
 	defer cancel()
 	found, _ := n.FindCustomer(ctx, status.Subject{Kind: status.AddressSubject, Name: ban.IP}, limit.Request{}) // nothing is found after an error
 	for _, l := range found.Limits {
-		network, ok := clientname.Network(l.Subject.Name)
+		network, ok := customer.Network(l.Subject.Name)
 		if ok && network.Bits() < banned.Bits() && !slices.Contains(reach.networks, network) {
 			reach.networks = append(reach.networks, network)
 			reach.blocks = found.Blocks

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -22,7 +22,7 @@ func (s *server) findClient(ctx context.Context, n *node.Node, req limit.Request
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	if err := clientname.CheckTyped(&req, "mark it as literal"); err != nil && isUnknown(&found) {
+	if err := customer.CheckTyped(&req, "mark it as literal"); err != nil && isUnknown(&found) {
 		return status.Lookup{}, err
 	}
 	addCommands(&found, req, reader)
@@ -49,7 +49,7 @@ func (s *server) findCustomer(ctx context.Context, n *node.Node, subject status.
 }
 
 // addCommands adds the commands that help the client whom req has found.
-func addCommands(found *status.Lookup, req limit.Request, reader clientname.Reader) {
+func addCommands(found *status.Lookup, req limit.Request, reader customer.Reader) {
 	isHash := reader.Hashing && strings.HasPrefix(req.Key, rules.HashedPrefix)
 	if !isHash { // the command needs the key
 		req.Key = found.Key
@@ -71,12 +71,12 @@ func isUnknown(found *status.Lookup) bool {
 	return !isKnown && !found.Incomplete
 }
 
-func (s *server) nameReader(n *node.Node) clientname.Reader {
-	return clientname.Reader{IPv6Prefix: s.ipv6Prefix, Hashing: n.Rules().Names() != rules.PlainNames}
+func (s *server) nameReader(n *node.Node) customer.Reader {
+	return customer.Reader{IPv6Prefix: s.ipv6Prefix, Hashing: n.Rules().Names() != rules.PlainNames}
 }
 
 // setIP cuts the request's address to its network, as the HTTP server does. The default is the address in the key.
-func (s *server) setIP(req *limit.Request, reader clientname.Reader) {
+func (s *server) setIP(req *limit.Request, reader customer.Reader) {
 	requests.MaskIP(req, s.Identity.Network(req.IP))
 	reader.DefaultIP(req)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -45,7 +45,7 @@ func (s *server) locate(ctx context.Context, n *node.Node, req limit.Request) (l
 }
 
 // readingsOf returns a request for each name and tier under which the client may be counted.
-func readingsOf(ctx context.Context, n *node.Node, req limit.Request, reader clientname.Reader) (readings []limit.Request) {
+func readingsOf(ctx context.Context, n *node.Node, req limit.Request, reader customer.Reader) (readings []limit.Request) {
 	if hasHashedEntry(n, req) { // the key is probably a secret, so its hash is shown if neither form was used
 		req.Secret = true
 		readings = reader.Read(req)
@@ -92,7 +92,7 @@ func otherTiers(ctx context.Context, n *node.Node, req limit.Request) []string {
 
 // checkKey returns an error if the key looks like a broken address, and the cluster knows no such client.
 func checkKey(ctx context.Context, n *node.Node, req limit.Request) error {
-	broken := clientname.CheckTyped(&req, "add --literal to the command, or literal=true to the query")
+	broken := customer.CheckTyped(&req, "add --literal to the command, or literal=true to the query")
 	if broken == nil {
 		return nil
 	}

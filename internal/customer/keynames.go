@@ -53,3 +53,11 @@ func CountHidden(name string) int {
 	}
 	return 0
 }
+
+// HashedName returns the hashed name of a request's client, or nil if it has none. It is valid until names hashes another key.
+func (n *Namer) HashedName(req *limit.Request, names *KeyNames) []byte {
+	if n == nil || !req.Secret {
+		return nil
+	}
+	return names.Hashed(n, req.Key)
+}

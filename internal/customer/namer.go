@@ -77,6 +77,14 @@ func newHashKey(key [16]byte) *HashKey {
 	return &HashKey{key, sync.Pool{New: func() any { return &mac{Hash: hmac.New(sha256.New, key[:])} }}}
 }
 
+// Names returns the setting with which clients are counted. For a nil Namer, that is PlainNames.
+func (n *Namer) Names() Names {
+	if n == nil {
+		return PlainNames
+	}
+	return n.names
+}
+
 // SetKey replaces the key and reports whether it changed. If it changed, Sets must be rebuilt, because
 // their entries for clients with secret: true depend on the key.
 func (n *Namer) SetKey(key [16]byte) bool {

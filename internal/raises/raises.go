@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -15,7 +16,7 @@ import (
 type Raises struct {
 	*Table
 	Rules
-	Keys   customer.Keys
+	Keys   hiding.Keys
 	Prefix customer.IPv6Prefix
 	Passed time.Time // the raises that have ended at this time do not apply
 }

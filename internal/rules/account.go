@@ -21,7 +21,7 @@ func (p *plan) countsByAccount() bool {
 // returns "" if there is none.
 func (s *Set) AccountOf(req *limit.Request) string {
 	var names customer.KeyNames
-	return s.dir.AccountOf(*req, s.dir.keys.Hashed(req, &names), &names)
+	return s.dir.AccountOf(*req, s.dir.keys.Namer.HashedName(req, &names), &names)
 }
 
 // accountOfEntry is like accountOf, for a result of findClient.

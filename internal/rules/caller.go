@@ -197,7 +197,7 @@ func (s *Set) takesBillingDay(l *limit.CallerLimit) bool {
 // An equal name is not enough, because user 42 may have nothing to do with account 42.
 func (d *directory) billingDayOfKey(req *limit.Request, names *customer.KeyNames) uint8 {
 	names.HasHiddenEntry = false
-	client, _ := d.findClient(req, d.keys.Hashed(req, names), names)
+	client, _ := d.findClient(req, d.keys.Namer.HashedName(req, names), names)
 	if accountOfEntry(req, client) == req.Key {
 		account := d.accounts.termsOf(req.Key)
 		if account != nil && account.billingDay != 0 {

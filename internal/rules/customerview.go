@@ -56,7 +56,7 @@ func CustomerOf(set *Set, name EntityName) (Customer, bool) {
 
 // ClientEntryOf returns the name of the client's entry that applies to a request, or "" if there is none.
 func ClientEntryOf(set *Set, req *limit.Request) string {
-	return set.dir.clientEntry(req, set.dir.keys.Hashed(req, new(customer.KeyNames)))
+	return set.dir.clientEntry(req, set.dir.keys.Namer.HashedName(req, new(customer.KeyNames)))
 }
 
 func (c *customers) describe(name string, entry *customerEntry) Customer {

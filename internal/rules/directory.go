@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -13,7 +14,7 @@ import (
 type directory struct {
 	clients, accounts customers
 	networks          networks // finds clients by address
-	keys              customer.Keys
+	keys              hiding.Keys
 	hiddenClients     int // how many clients have hidden names
 }
 
@@ -53,7 +54,7 @@ func (d *directory) findClient(req *limit.Request, hashed []byte, names *custome
 }
 
 // mayHaveHashedEntry reports whether to look for a client's entry under the hash of a key that the request does not
-// mark as a secret. Such an entry applies too, because [customer.Keys.Stored] cannot tell the two kinds of key apart.
+// mark as a secret. Such an entry applies too, because [hiding.Keys.Stored] cannot tell the two kinds of key apart.
 func (d *directory) mayHaveHashedEntry(key string) bool {
 	return d.keys.Namer != nil && d.clients.table.Len() > 0 && key != "" && !strings.HasPrefix(key, HashedPrefix)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -254,7 +254,7 @@ func (s *Set) SharesCounters() bool { return s.index.sharedRules > 0 }
 func (s *Set) AsEarlier() *Set {
 	earlier := &Set{dir: s.dir}
 	earlier.tiers.byName = s.tiers.byName
-	earlier.dir.keys = customer.Keys{}
+	earlier.dir.keys = hiding.Keys{}
 	return earlier
 }
 

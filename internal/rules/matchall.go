@@ -62,7 +62,7 @@ func (m *Matches) addDistinct(winners []Winner, seen map[[2]string]bool) {
 // sampleRoutes returns routes such that each of the client's rules that applies on any route also
 // applies on one of them.
 func (s *Set) sampleRoutes(req *limit.Request) ([]string, error) {
-	client, tier, defaultTier, err := s.lookup(req, s.dir.keys.Hashed(req, new(customer.KeyNames)), new(Matches))
+	client, tier, defaultTier, err := s.lookup(req, s.dir.keys.Namer.HashedName(req, new(customer.KeyNames)), new(Matches))
 	if err != nil {
 		return nil, err
 	}

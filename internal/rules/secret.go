@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -27,10 +27,10 @@ func (s *Set) HashingNames(namer *Namer) *Set {
 }
 
 // Keys returns how the Set names keys; see [Set.HashingNames] and [Set.WithHiding].
-func (s *Set) Keys() customer.Keys { return s.dir.keys }
+func (s *Set) Keys() hiding.Keys { return s.dir.keys }
 
 // Names returns the Names setting with which the Set counts clients.
-func (s *Set) Names() Names { return s.dir.keys.Names() }
+func (s *Set) Names() Names { return s.dir.keys.Namer.Names() }
 
 // secrets returns the deletion of each client, and of each entry of a list, that has secret: true.
 func (s *Set) secrets() map[EntityName][]byte {

@@ -17,7 +17,7 @@ func (s *Set) Trace(req *limit.Request) (plan trace.Plan, readings [][]trace.Fin
 	if req.Limit != nil {
 		return traceCaller(req)
 	}
-	hashed := s.dir.keys.Hashed(req, new(customer.KeyNames))
+	hashed := s.dir.keys.Namer.HashedName(req, new(customer.KeyNames))
 	client, tier, defaultTier, err := s.lookup(req, hashed, new(Matches))
 	if err != nil {
 		return plan, nil, err

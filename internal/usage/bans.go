@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -16,7 +16,7 @@ import (
 func (v *View) addBans(found *status.Lookup, set *rules.Set, names []limit.Request) {
 	var entries []rules.ListEntry
 	for _, req := range names {
-		network, isNetwork := clientname.Network(req.Key)
+		network, isNetwork := customer.Network(req.Key)
 		if isNetwork && !req.Literal && !v.reader(set).IsOneClient(network) {
 			req.Client = network.String() // a key matches the bans of addresses only if it is a single address
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
@@ -51,7 +51,7 @@ func keyInEntry(found *status.Lookup, key string) string {
 // it if any part of that network is banned. So one client's part is enough, and support staff may ban that.
 func (v *View) addAddressBan(found *status.Lookup, set *rules.Set) {
 	reader := v.reader(set)
-	network, _ := clientname.Network(found.Subject.Name)
+	network, _ := customer.Network(found.Subject.Name)
 	client := reader.ClientOf(network)
 	isInCode := func(l status.ClientLimit) bool { return l.Origin == status.OriginCode } // shown even after a reset
 	isCounted := hasUsage(found) || slices.ContainsFunc(found.Limits, isInCode)
@@ -76,7 +76,7 @@ func onlyCountedNetwork(found *status.Lookup) (counted netip.Prefix) {
 		if l.Shared || l.Used == 0 && l.Origin != status.OriginCode && !isNetwork(l.Subject.Name) {
 			continue
 		}
-		network, _ := clientname.Network(l.Subject.Name)
+		network, _ := customer.Network(l.Subject.Name)
 		if !isNetwork(l.Subject.Name) || counted.IsValid() && network != counted {
 			return netip.Prefix{}
 		}
@@ -86,9 +86,9 @@ func onlyCountedNetwork(found *status.Lookup) (counted netip.Prefix) {
 }
 
 // banWithin returns the first entry that bans one client in a network, unless only a published list has that entry.
-func banWithin(network netip.Prefix, blocks []status.Block, reader clientname.Reader) string {
+func banWithin(network netip.Prefix, blocks []status.Block, reader customer.Reader) string {
 	for _, b := range blocks {
-		banned, _ := clientname.Network(b.IP)
+		banned, _ := customer.Network(b.IP)
 		hasOnlyIP := b.Entry == rules.ListEntry{IP: b.IP}.Name()
 		if hasOnlyIP && b.Source != string(lists.ListBan) && reader.IsOneClient(banned) && network.Contains(banned.Addr()) {
 			return b.Entry

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -63,7 +63,7 @@ func onlySentNetwork(set *rules.Set, rows []row) string {
 		if !r.envoy.isShared || set.Domain(r.envoy.domain).HasKey(descriptor.AddressKey) {
 			return ""
 		}
-		network, _ := clientname.Network(r.envoy.client.Value)
+		network, _ := customer.Network(r.envoy.client.Value)
 		if network.Bits() > narrowest.Bits() {
 			narrowest = network
 		}

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 )
@@ -21,7 +21,7 @@ type envoyName struct {
 // readEnvoyName returns the name's values. A literal name is not read as an address.
 func readEnvoyName(text string, literal bool) *envoyName {
 	n := &envoyName{text: text, spellings: []string{text}}
-	network, isAddress := clientname.Network(text)
+	network, isAddress := customer.Network(text)
 	if !isAddress || literal {
 		return n
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -18,8 +18,8 @@ func (v *View) namesOf(set *rules.Set, req limit.Request) []limit.Request {
 	return v.reader(set).Read(req)
 }
 
-func (v *View) reader(set *rules.Set) clientname.Reader {
-	return clientname.Reader{IPv6Prefix: set.IPv6Prefix(), Hashing: v.isHashing()}
+func (v *View) reader(set *rules.Set) customer.Reader {
+	return customer.Reader{IPv6Prefix: set.IPv6Prefix(), Hashing: v.isHashing()}
 }
 
 // isHashing reports whether secret keys are counted under hashes that this node can compute.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
@@ -47,13 +47,13 @@ func subjectOfName(name string) status.Subject {
 }
 
 func isAddress(name string) bool {
-	_, ok := clientname.Network(name)
+	_, ok := customer.Network(name)
 	return ok
 }
 
 // isNetwork reports whether a name stands for more than one address.
 func isNetwork(name string) bool {
-	network, ok := clientname.Network(name)
+	network, ok := customer.Network(name)
 	return ok && !network.IsSingleIP()
 }
 

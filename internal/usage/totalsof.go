@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -29,7 +29,7 @@ func (v *View) selectedCustomer(set *rules.Set, filter *status.CounterFilter) *s
 	}
 	keytext.FitRequest(&req)
 	c := new(selectedCustomer)
-	if addr, ok := (clientname.Reader{IPv6Prefix: set.IPv6Prefix()}).Address(&req); ok {
+	if addr, ok := (customer.Reader{IPv6Prefix: set.IPv6Prefix()}).Address(&req); ok {
 		req.IP = addr
 		c.address = addr.String()
 	}

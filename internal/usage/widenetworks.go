@@ -6,7 +6,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -26,7 +26,7 @@ func (v *View) wideNames(set *rules.Set, req limit.Request, f *findings) (names 
 		wide := req
 		wide.Key, _, _ = strings.Cut(string(alias.Counter), " ")
 		wide.Client = alias.Client
-		first, isAddress := clientname.Network(wide.Key)
+		first, isAddress := customer.Network(wide.Key)
 		isKnown := slices.ContainsFunc(names, func(name limit.Request) bool { return name.Key == wide.Key })
 		if !isAddress || isKnown || !slices.Contains(networks, wide.Client) {
 			continue

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/logging/logqueue"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -33,7 +32,7 @@ func shorten(s string) string {
 
 // ForLog prepares changes for logging. It hides the keys that the node hides. If the node hashes names, ForLog also
 // removes the details of changes to domains, because they contain descriptor values.
-func ForLog(keys customer.Keys, changes []Change) []Change {
+func ForLog(keys hiding.Keys, changes []Change) []Change {
 	if keys.Namer == nil && !keys.Hiding.Hides() {
 		return changes
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -32,7 +33,7 @@ func (e *Entries) list(kind schema.EntityKind) *list {
 type Lists struct {
 	*Entries
 	Prefix     customer.IPv6Prefix
-	Keys       customer.Keys
+	Keys       hiding.Keys
 	Accounts   Accounts
 	IgnoreCase bool // in paths
 }

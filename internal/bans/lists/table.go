@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -68,4 +69,26 @@ func newTableIndex(kind schema.EntityKind, rows *listtable.Table, prefix custome
 		}
 	}
 	return index
+}
+
+// HideKeysInTable returns the text of a list's table with its keys replaced. It returns a text that cannot be read
+// as it is.
+func HideKeysInTable(text []byte, hide hiding.Func) []byte {
+	table, err := listtable.Parse(string(text))
+	if err != nil {
+		return text
+	}
+	rows := make([]listtable.Row, 0, table.Len())
+	changed := false
+	for row := range table.All() {
+		if key := schema.ClientInName(row.Name); hide(key) != key {
+			row.Name = schema.NameWithClient(row.Name, hide(key))
+			changed = true
+		}
+		rows = append(rows, row)
+	}
+	if !changed {
+		return text
+	}
+	return []byte(listtable.New(rows).Text())
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -49,25 +48,4 @@ func Entity(name schema.EntityName, body []byte, hide Func) (schema.EntityName, 
 		name.Name = schema.NameWithClient(name.Name, hidden)
 	}
 	return name, body
-}
-
-// Table returns the text of a list's table with its keys replaced. It returns a text that cannot be read as it is.
-func Table(text []byte, hide Func) []byte {
-	table, err := listtable.Parse(string(text))
-	if err != nil {
-		return text
-	}
-	rows := make([]listtable.Row, 0, table.Len())
-	changed := false
-	for row := range table.All() {
-		if key := schema.ClientInName(row.Name); hide(key) != key {
-			row.Name = schema.NameWithClient(row.Name, hide(key))
-			changed = true
-		}
-		rows = append(rows, row)
-	}
-	if !changed {
-		return text
-	}
-	return []byte(listtable.New(rows).Text())
 }

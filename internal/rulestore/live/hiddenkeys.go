@@ -49,7 +49,7 @@ func keysIn(e Entry, yield func(key string)) {
 		yield(keyOf(e))
 		return
 	}
-	hiding.Table(e.Body, func(key string) string {
+	lists.HideKeysInTable(e.Body, func(key string) string {
 		yield(key)
 		return key
 	})
@@ -241,7 +241,7 @@ func (r *renaming) rename(e Entry) (Entry, bool) {
 	hidden := e
 	switch {
 	case isTable(about):
-		hidden.Body = hiding.Table(e.Body, r.hide)
+		hidden.Body = lists.HideKeysInTable(e.Body, r.hide)
 		return hidden, !bytes.Equal(hidden.Body, e.Body)
 	case about.Kind.IsList():
 		return r.renameListed(e, about, prefix)

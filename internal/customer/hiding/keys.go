@@ -1,44 +1,27 @@
-package customer
+package hiding
 
 import (
 	"encoding/json"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/customer/hiding"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Keys says under which names a node stores and logs keys. The zero value keeps them as they are.
 type Keys struct {
-	Namer  *Namer // nil with PlainNames
-	Hiding *hiding.Policy
-}
-
-// Names returns the setting with which clients are counted.
-func (k Keys) Names() Names {
-	if k.Namer == nil {
-		return PlainNames
-	}
-	return k.Namer.names
-}
-
-// Hashed returns the hashed name of a request's client, or nil if it has none. It is valid until names hashes another key.
-func (k Keys) Hashed(req *limit.Request, names *KeyNames) []byte {
-	if k.Namer == nil || !req.Secret {
-		return nil
-	}
-	return names.Hashed(k.Namer, req.Key)
+	Namer  *customer.Namer // nil with PlainNames
+	Hiding *Policy
 }
 
 // Stored returns the name under which a change through the admin API may store or log a client's key. With
-// [HashedNames], that is the hash of the key, because nothing tells whether a key without usage is a secret. An IP
-// address, a network and a hash are returned as they are, and so is every key with another [Names] setting.
+// [customer.HashedNames], that is the hash of the key, because nothing tells whether a key without usage is a secret. An IP
+// address, a network and a hash are returned as they are, and so is every key with another [customer.Names] setting.
 func (k Keys) Stored(key string) string {
 	_, isAddress := address.ParsePrefix(address.CutKeyPrefix(key))
-	if k.Names() != HashedNames || key == "" || isAddress || strings.HasPrefix(key, HashedPrefix) {
+	if k.Namer.Names() != customer.HashedNames || key == "" || isAddress || strings.HasPrefix(key, customer.HashedPrefix) {
 		return key
 	}
 	return k.Namer.Hash(key)
@@ -55,7 +38,7 @@ func (k Keys) Secret(key string) string {
 	if k.Namer != nil {
 		return k.Namer.Hash(key)
 	}
-	return hiding.Key(key)
+	return Key(key)
 }
 
 // Aliases returns the names besides the key itself under which entries may have a key, in their order of precedence.

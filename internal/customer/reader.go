@@ -1,9 +1,4 @@
-// Package clientname works out which client somebody means by a key or an IP address.
-//
-// A check counts exactly the key that it is given. A person who asks about a client later rarely knows that
-// key: a gateway adds a prefix to an address and cuts it to its network, and a node may hash an API key.
-// Resets, usage reports and lookups therefore all go through [Reader.Read].
-package clientname
+package customer
 
 import (
 	"fmt"
@@ -21,7 +16,11 @@ func Network(name string) (netip.Prefix, bool) {
 	return address.ParsePrefix(address.CutKeyPrefix(name))
 }
 
-// A Reader has the settings that determine how a node names its clients.
+// A Reader works out which client somebody means by a key or an IP address.
+//
+// A check counts exactly the key that it is given. A person who asks about a client later rarely knows that
+// key: a gateway adds a prefix to an address and cuts it to its network, and a node may hash an API key.
+// Resets, usage reports and lookups therefore all go through [Reader.Read].
 type Reader struct {
 	IPv6Prefix int  // how many bits of an IPv6 address identify a client
 	Hashing    bool // secret keys are counted under their hashes
