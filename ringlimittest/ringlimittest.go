@@ -14,9 +14,11 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/hold"
+	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -69,9 +71,10 @@ func New(set *rules.Set) *Limiter {
 		Rules:    fixedRules{set},
 		Counters: counters{l},
 		Holds:    l.holds,
+		Explain:  explain.JSON[*internal.Set],
 		Now:      func() int64 { return l.Now().UnixNano() },
 	})
-	view := l.engine.ViewConfig()
+	view := usage.Config{ViewConfig: l.engine.ViewConfig()}
 	view.Search = counters{l}.search
 	l.view = usage.New(view)
 	l.hidden = backend.Hide(lists{engine: l.engine}, acquirer{l})

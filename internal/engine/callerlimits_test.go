@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 	public "github.com/ringlimit/ringlimit/rules"
 )
@@ -103,8 +102,6 @@ func TestCallerLimitsCanBeUnavailable(t *testing.T) {
 	_, err := e.Refund(t.Context(), req)
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Reserve(t.Context(), req)
-	expectRefusal(t, err, "limit", words)
-	_, err = usage.New(e.ViewConfig()).Reset(t.Context(), req, "")
 	expectRefusal(t, err, "limit", words)
 	_, _, err = e.Inspect(t.Context(), req)
 	expectRefusal(t, err, "limit", words)

@@ -3,9 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
-	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
@@ -67,11 +65,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 		explained.Limit = new(*req.Limit)
 		oversize.Fit(explained.Limit)
 	}
-	explanation, err := explain.At(set, &explained, e.now())
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(explanation.Rules)
+	return e.cfg.Explain(set, &explained, e.now())
 }
 
 // Inspect is a peek that metrics do not count. It also returns the name of the counter whose limit

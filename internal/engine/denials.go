@@ -7,10 +7,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -45,7 +45,7 @@ func (e *Engine) noteDenyingCounter(req *limit.Request, name counter.Name, v *li
 // noteDeniedDescriptor is noteDenial for a descriptor of Envoy. A lookup finds it by its text, or by one of its values.
 func (e *Engine) noteDeniedDescriptor(d *descriptor.Descriptor, s *descriptor.Status) {
 	e.cfg.Denials.Note(e.cfg.Now(), "", s.Counter(), s.ResetAfter, func() search.Denial {
-		text := strings.Clone(usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor)))
+		text := strings.Clone(privacy.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor)))
 		rule := *s.Limit.Rule
 		rule.Tier = s.Rule.Tier // the rule of an override has no names
 		rule.Name = s.Rule.Name

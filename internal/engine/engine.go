@@ -20,10 +20,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -82,6 +82,9 @@ type Config struct {
 	// RecallDescriptors need it.
 	Recall func(call *owner.Call, stale bool, v *limit.Verdict) bool
 
+	// Explain returns the JSON list of the rules that could apply to a request. Only CheckExplained and ExplainJSON need it.
+	Explain func(set *rules.Set, req *limit.Request, now time.Time) ([]byte, error)
+
 	// Open keeps the open requests of waiters. Other nodes' wake-ups must reach it. It may be nil if there are no other nodes.
 	Open *OpenRequests
 	// WaiterID returns the id of a new waiter. The default is a random number.
@@ -95,7 +98,7 @@ type Config struct {
 
 	// Recorder lists the clients that are refused or near their limits, under the names that Privacy gives them.
 	Recorder *watch.Recorder
-	Privacy  usage.Privacy
+	Privacy  privacy.Policy
 	// Denials remembers the denials that a lookup cannot find by the names of counters. It may be nil.
 	Denials *search.Denials
 	// Aliases saves the clients and the labels that stores send. It may be nil.

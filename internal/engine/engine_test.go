@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
@@ -31,7 +32,7 @@ func newEngine(entries ...rules.Entry) *Engine {
 	clock := func() int64 { return now }
 	l := &local{set: rulestest.MustNew(entries...), table: NewTable(owner.Config{Partitions: 4, Now: clock})}
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: l.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
-	return New(Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock})
+	return New(Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock, Explain: explain.JSON[*rulestest.Set]})
 }
 
 func (l *local) Set() *rulestest.Set { return l.set }

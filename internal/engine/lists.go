@@ -7,9 +7,9 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -94,9 +94,9 @@ func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *li
 			return e.cfg.Privacy.ListedClient(client.Name)
 		}
 		if client.Kind == status.KeySubject {
-			return usage.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
+			return privacy.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
 		}
-		return usage.Clip(text), client
+		return privacy.Clip(text), client
 	})
 }
 

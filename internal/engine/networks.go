@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,7 +16,7 @@ func (e *Engine) noteNetwork(req *limit.Request, v *limit.Verdict) {
 		return
 	}
 	use := search.AliasUse{
-		Counter: usage.NetworkNote(req.Key, v.Rule.Name), Client: req.Client,
+		Counter: search.NetworkNote(req.Key, v.Rule.Name), Client: req.Client,
 		UsedUp: v.Remaining == 0, ResetAfter: v.ResetAfter,
 	}
 	if !v.Allowed { // a shared counter may deny a flood of new networks, which have no usage

@@ -69,7 +69,7 @@ func (o *OpenRequests) leave(waiter uint64, bytes int) {
 func (o *OpenRequests) Wake(waiter uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	ring(o.bells[waiter])
+	timing.Signal(o.bells[waiter])
 }
 
 // WakeAll makes all open requests look again, which brings their claims to any new owners.
@@ -77,7 +77,7 @@ func (o *OpenRequests) WakeAll() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, bell := range o.bells {
-		ring(bell)
+		timing.Signal(bell)
 	}
 }
 
@@ -93,8 +93,4 @@ func (o *OpenRequests) isOver() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.hasEnded
-}
-
-func ring(bell chan<- struct{}) {
-	timing.Signal(bell)
 }

@@ -2,11 +2,11 @@ package engine
 
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -34,7 +34,7 @@ func (e *Engine) recordMissing(w *rules.Winner, mode algorithm.Mode, v *limit.Ve
 func (e *Engine) recordDescriptor(d *descriptor.Descriptor, s *descriptor.Status, v *limit.Verdict) {
 	if watch.Remarkable(v) && e.cfg.Recorder != nil {
 		e.cfg.Recorder.Note(s.Counter(), v, func() (string, status.Subject) {
-			text := usage.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor))
+			text := privacy.Clip(s.Client(d.Pairs, e.cfg.Privacy.ShowDescriptor))
 			return text, status.Subject{Kind: status.DescriptorSubject, Name: text}
 		})
 	}

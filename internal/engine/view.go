@@ -1,10 +1,44 @@
 package engine
 
-import "github.com/ringlimit/ringlimit/internal/usage"
+import (
+	"context"
+	"time"
 
-// ViewConfig returns the part of a view's configuration that makes it see the rules and counters that checks see.
-func (e *Engine) ViewConfig() usage.Config {
-	return usage.Config{
+	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
+	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
+	"github.com/ringlimit/ringlimit/owner"
+)
+
+// ViewConfig makes a view of the usage see the rules and the counters that checks see.
+type ViewConfig struct {
+	Rules       func() *rules.Set // returns the rules that apply now
+	NewMatches  func() rules.Matches
+	Counters    ViewCounters
+	Now         func() time.Time
+	Failed      func() error // returns the error that all requests get, or nil
+	Namer       *rules.Namer // nil if clients are counted by their keys
+	NamerReady  func() bool
+	RegionShare func(*algorithm.Rule) *algorithm.Rule // nil if the whole of a global limit applies
+	Privacy     privacy.Policy
+
+	// KeysAreCredentials reports whether to hide a key of which nothing says whether it is a credential.
+	KeysAreCredentials func() bool
+
+	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.
+	HasCallerLimits func() bool
+}
+
+// ViewCounters is the part of [Counters] that a view needs.
+type ViewCounters interface {
+	DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error
+	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
+}
+
+// ViewConfig returns the Engine's own parts.
+func (e *Engine) ViewConfig() ViewConfig {
+	return ViewConfig{
 		Rules:       e.rules,
 		NewMatches:  e.newMatches,
 		Counters:    e.cfg.Counters,

@@ -3,11 +3,14 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -28,13 +31,14 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		NamerReady:  cluster.HasNamingKey,
 		HidesKey:    n.hidesKey,
 		RegionShare: n.regions.Part,
+		Explain:     explain.JSON[*rules.Set],
 		Open:        &n.openRequests,
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,
 		Denials:     &n.denials,
 		Aliases:     &n.aliases,
-		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
+		Privacy:     privacy.Policy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
 	})
@@ -42,7 +46,7 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
-	cfg := n.ViewConfig()
+	cfg := usage.Config{ViewConfig: n.ViewConfig()}
 	if n.cfg.LimitsInCode { // other instances may have checked them
 		cfg.HasCallerLimits = func() bool { return true }
 	}

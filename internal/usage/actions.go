@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/raises"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -68,5 +69,5 @@ func raiseOf(r *row) *status.RaiseTarget {
 		return nil
 	}
 	counted := counter.Values{Client: raise.Client, Account: raise.Account, Others: map[string]string{counter.ByIP: raise.IP}}
-	return &status.RaiseTarget{Subject: subjectOfValues(counted), Rule: raise.Rule}
+	return &status.RaiseTarget{Subject: privacy.SubjectOf(counted), Rule: raise.Rule}
 }

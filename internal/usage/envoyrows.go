@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -149,7 +150,7 @@ func (v *View) descriptorLimits(set *rules.Set, name string, pairs []descriptor.
 	s := &statuses[0]
 	for i, c := range domain.Counters(name, pairs) {
 		envoy := &envoyLimit{
-			domain: name, pairs: pairs, text: Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
+			domain: name, pairs: pairs, text: privacy.Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
 			isQuota: s.Entry.QuotaMode, isCertain: isCertain && i == 0,
 		}
 		limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}, envoy: envoy})

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -157,7 +158,7 @@ func (v *View) clientLimit(r *row, routePattern string) status.ClientLimit {
 	l := status.ClientLimit{
 		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: routePattern,
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
-		Subject: subjectOfValues(r.winner.Counter.Values()), Terms: watch.Describe(r.shownRule()),
+		Subject: privacy.SubjectOf(r.winner.Counter.Values()), Terms: watch.Describe(r.shownRule()),
 	}
 	if r.isBlockTimer() {
 		l.Terms = "a block that the application has set"

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -29,20 +30,20 @@ clients:
   own: {rules: [{name: r, by: [client], algorithm: fixed_window, limit: 5, window: day}]}
   own-by-ip: {rules: [{name: r, by: [ip], algorithm: fixed_window, limit: 5, window: day}]}
 `
-	hidden := func(names rules.Names) usage.Privacy { return usage.Privacy{Names: names, Hide: strings.ToUpper} }
+	hidden := func(names rules.Names) privacy.Policy { return privacy.Policy{Names: names, Hide: strings.ToUpper} }
 	for _, c := range []struct {
-		privacy usage.Privacy
+		privacy privacy.Policy
 		by, key string
 		text    string
 		subject status.Subject
 	}{
-		{usage.Privacy{}, "client", "alice", "alice", key("alice")},
-		{usage.Privacy{}, "client", "own", "own", key("own")},
-		{usage.Privacy{}, "ip", "own-by-ip", "own-by-ip, 192.0.2.1", key("own-by-ip")},
-		{usage.Privacy{}, "ip", "alice", "192.0.2.1", address("192.0.2.1")},
-		{usage.Privacy{}, "attribute model", "alice", "large", status.Subject{}},
-		{usage.Privacy{}, "client", "192.0.2.1", "192.0.2.1", key("192.0.2.1")},
-		{usage.Privacy{}, "client", "ip:nowhere", "ip:nowhere", key("ip:nowhere")},
+		{privacy.Policy{}, "client", "alice", "alice", key("alice")},
+		{privacy.Policy{}, "client", "own", "own", key("own")},
+		{privacy.Policy{}, "ip", "own-by-ip", "own-by-ip, 192.0.2.1", key("own-by-ip")},
+		{privacy.Policy{}, "ip", "alice", "192.0.2.1", address("192.0.2.1")},
+		{privacy.Policy{}, "attribute model", "alice", "large", status.Subject{}},
+		{privacy.Policy{}, "client", "192.0.2.1", "192.0.2.1", key("192.0.2.1")},
+		{privacy.Policy{}, "client", "ip:nowhere", "ip:nowhere", key("ip:nowhere")},
 		{hidden(rules.PlainNames), "client", "alice", "ALICE", key("")}, // a lookup could not find the key by this text
 		{hidden(rules.PlainNames), "account", "alice", "ACME", account("acme")},
 		{hidden(rules.BothNames), "client", "alice", "ALICE", key("ALICE")},
@@ -59,15 +60,15 @@ clients:
 func TestPreflightsAreListedApart(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, dailyLimit)
 	counter := w.counterOf(limit.Request{Key: "alice", Preflight: true})
-	var privacy usage.Privacy
-	if text, subject := privacy.ListedAs(counter); text != "alice (CORS preflights)" || subject != key("alice") {
+	var policy privacy.Policy
+	if text, subject := policy.ListedAs(counter); text != "alice (CORS preflights)" || subject != key("alice") {
 		t.Errorf("got %q and %v", text, subject)
 	}
 }
 
 func TestAnAddressIsListedEvenIfKeysAreHidden(t *testing.T) {
-	var privacy usage.Privacy
-	if got := privacy.ListedKey("ip:192.0.2.1", "hidden"); got != address("192.0.2.1") {
+	var policy privacy.Policy
+	if got := policy.ListedKey("ip:192.0.2.1", "hidden"); got != address("192.0.2.1") {
 		t.Errorf("got %v", got)
 	}
 }

@@ -28,7 +28,7 @@ func newQuotaWorld(t *testing.T, names rules.Names, file string) *world {
 		Rules: w, Counters: w, Now: func() int64 { return w.now.UnixNano() }, Aliases: aliases,
 		Namer: w.namer, NamerReady: w.cfg.NamerReady, Privacy: w.cfg.Privacy,
 	})
-	w.cfg = w.engine.ViewConfig()
+	w.cfg = usage.Config{ViewConfig: w.engine.ViewConfig()}
 	w.changeView(func(cfg *usage.Config) {
 		cfg.KeysAreCredentials = func() bool { return false } // other nodes have received the requests
 		cfg.Search = func(_ context.Context, q *search.Query) (search.Result, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/owner"
@@ -141,7 +142,7 @@ func (v *View) aliasesOf(ctx context.Context, notices []quotaNotice) search.Alia
 }
 
 // fields returns the fields of the notice's line in the log.
-func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) (fields []any) {
+func (n *quotaNotice) fields(policy *privacy.Policy, aliases search.AliasesByCounter) (fields []any) {
 	add := func(field, value string) {
 		if value != "" {
 			fields = append(fields, field, value)
@@ -156,7 +157,7 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 	counted := n.name.Values()
 	client := cmp.Or(alias.Client, n.keyedHash, counted.Client)
 	if client != "" {
-		shown, _ := privacy.ListedClient(client)
+		shown, _ := policy.ListedClient(client)
 		add(counter.ByClient, shown)
 	}
 	add(counter.ByAccount, cmp.Or(counted.Account, n.account))
@@ -165,7 +166,7 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 		value, isOther := counted.Others[label]
 		switch {
 		case !isOther:
-		case label == counter.ByRoute && !privacy.LogClients: // a path may contain a token
+		case label == counter.ByRoute && !policy.LogClients: // a path may contain a token
 			add("hidden", counter.ByRoute)
 		case keyname.IsCredentialHeader(strings.TrimPrefix(label, counter.ByAttribute)):
 			add(strings.ReplaceAll(label, " ", "_"), counter.HideKey(value))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
@@ -33,7 +34,7 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 			r.winner.Counter = r.winner.Counter.Spell(counter.Hidden)
 			r.client = counter.HideKey(r.client)
 		}
-		client, subject := v.cfg.Privacy.inHistory(&r)
+		client, subject := inHistory(&v.cfg.Privacy, &r)
 		name := r.winner.WrittenName()
 		line := fmt.Sprintf("reset %s of %q", name, client)
 		if r.winner.Rule.Shadow {
@@ -67,9 +68,9 @@ func resetAction(limits, customers []string) string {
 	return action + " of " + strings.Join(customers, " and ")
 }
 
-// inHistory is like [Privacy.ListedAs], for the history, which is written to disk. With hashed names, a counter still
+// inHistory is like [privacy.Policy.ListedAs], for the history, which is written to disk. With hashed names, a counter still
 // has the plain key if the caller did not mark it as a secret, so only the customer is named, and a key is hashed.
-func (p *Privacy) inHistory(r *row) (text string, subject status.Subject) {
+func inHistory(p *privacy.Policy, r *row) (text string, subject status.Subject) {
 	text, subject = p.ListedAs(r.winner.Counter)
 	if r.client != "" {
 		text, subject = p.ListedClient(r.client)

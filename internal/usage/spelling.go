@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
@@ -29,7 +30,7 @@ func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 }
 
 // storedCounters implements Counters with the names that the cluster stores.
-type storedCounters struct{ owners Counters }
+type storedCounters struct{ owners engine.ViewCounters }
 
 func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
 	return s.owners.DecideAll(ctx, storedCalls(calls), verdicts)

@@ -1,7 +1,6 @@
 package usage
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -10,33 +9,11 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-// subjectOfValues returns the customer that the values belong to, or the zero Subject.
-func subjectOfValues(c counter.Values) status.Subject {
-	ip := cmp.Or(c.Others[counter.ByIP], c.Others[counter.ByBackstop])
-	switch {
-	case c.Client != "":
-		return subjectOfKey(c.Client)
-	case c.Account != "":
-		return status.Subject{Kind: status.AccountSubject, Name: c.Account}
-	case ip != "":
-		return status.Subject{Kind: status.AddressSubject, Name: ip}
-	}
-	return status.Subject{}
-}
-
-// subjectOfKey returns an address for the key that servers give to a client without a key, such as ip:192.0.2.1.
-func subjectOfKey(key string) status.Subject {
-	text, hasPrefix := strings.CutPrefix(key, address.KeyPrefix)
-	if _, err := netip.ParseAddr(text); hasPrefix && err == nil {
-		return status.Subject{Kind: status.AddressSubject, Name: text}
-	}
-	return status.Subject{Kind: status.KeySubject, Name: key}
-}
 
 // subjectOfName returns the subject of a name that an operator has typed, or that a store has sent as its client.
 func subjectOfName(name string) status.Subject {
@@ -59,7 +36,7 @@ func isNetwork(name string) bool {
 
 // subjectOf returns the customer that a request describes.
 func subjectOf(req *limit.Request) status.Subject {
-	return subjectOfValues(counter.Values{Client: req.Key, Account: req.Attributes[limit.AccountAttribute]})
+	return privacy.SubjectOf(counter.Values{Client: req.Key, Account: req.Attributes[limit.AccountAttribute]})
 }
 
 // RequestFor returns a copy of req that describes the subject. The error is a *[limit.InputError].

@@ -18,11 +18,10 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
@@ -31,32 +30,12 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Counters asks the owners of counters. The methods are documented at forward.Router.
-type Counters interface {
-	DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error
-	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
-}
-
 // A Lister calls visit with every counter of a cluster; see package listing.
 type Lister func(ctx context.Context, visit func(*listing.Page) error) error
 
-// Config holds the parts that a View uses. The first group must be those that checks use, so an engine provides it.
+// Config holds the parts that a View uses.
 type Config struct {
-	Rules       func() *rules.Set // returns the rules that apply now
-	NewMatches  func() rules.Matches
-	Counters    Counters
-	Now         func() time.Time
-	Failed      func() error // returns the error that all requests get, or nil
-	Namer       *rules.Namer // nil if clients are counted by their keys
-	NamerReady  func() bool
-	RegionShare func(*algorithm.Rule) *algorithm.Rule // nil if the whole of a global limit applies
-	Privacy     Privacy
-
-	// KeysAreCredentials reports whether to hide a key of which nothing says whether it is a credential.
-	KeysAreCredentials func() bool
-
-	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.
-	HasCallerLimits func() bool
+	engine.ViewConfig
 
 	// Search finds the counters of a customer. After an error, its result has the counters that it did find.
 	Search func(context.Context, *search.Query) (search.Result, error)

@@ -15,10 +15,6 @@ import (
 // Middleware may count a wider IPv6 network than the node does. Its key, such as ip:2001:db8:0:100::, then looks like
 // that of the network's first /64. Only an alias tells the two apart.
 
-// NetworkNote returns the Counter of the alias which says that a rule counts a network under a key. It is not the name
-// of a counter, because the key stands for the network in all rules.
-func NetworkNote(key, rule string) []byte { return []byte(key + " " + rule) }
-
 // wideNames returns the requests under which the rules count the wider networks that contain the client of req.
 func (v *View) wideNames(set *rules.Set, req limit.Request, f *findings) (names []limit.Request) {
 	networks := v.reader(set).Networks(&req)

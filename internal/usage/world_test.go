@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -54,22 +55,22 @@ type world struct {
 
 func newWorld(t tester, names rules.Names, file string) *world {
 	w := &world{t: t, now: time.Date(2027, 1, 10, 7, 0, 0, 0, time.UTC), former: map[rules.EntityName][]renames.Former{}}
-	privacy := usage.Privacy{Names: names}
+	policy := privacy.Policy{Names: names}
 	var namerReady func() bool
 	if names != rules.PlainNames {
 		namerReady = func() bool { return true }
 		w.namer = customer.NewNamer(names, hashKey)
-		privacy.Hide = w.namer.Hash
+		policy.Hide = w.namer.Hash
 	}
 	clock := func() int64 { return w.now.UnixNano() }
 	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaShare: 80})
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
-		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
+		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: policy, Denials: &w.denials,
 		Aliases:     &w.aliases,
 		RegionShare: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
-	w.cfg = w.engine.ViewConfig()
+	w.cfg = usage.Config{ViewConfig: w.engine.ViewConfig()}
 	w.changeView(func(cfg *usage.Config) { cfg.Search = w.search })
 	w.configure(file)
 	return w

@@ -2,6 +2,7 @@
 package explain
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -72,6 +73,15 @@ func At[S Rules[S]](set S, req *limit.Request, now time.Time) (Explanation, erro
 	}
 	x.Rules = append([]Consideration{considerListing(&l)}, x.Rules...)
 	return x, nil
+}
+
+// JSON returns the Rules of [At] as JSON.
+func JSON[S Rules[S]](set S, req *limit.Request, now time.Time) ([]byte, error) {
+	x, err := At(set, req, now)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(x.Rules)
 }
 
 func considerListing(l *lists.Listing) Consideration {

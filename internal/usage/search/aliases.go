@@ -75,3 +75,7 @@ func AllAliases(ctx context.Context, cluster Cluster) (all AliasesByCounter) {
 	all.Add(result.Aliases)
 	return all
 }
+
+// NetworkNote returns the Counter of the alias which says that a rule counts a network under a key. It is not the name
+// of a counter, because the key stands for the network in all rules.
+func NetworkNote(key, rule string) []byte { return []byte(key + " " + rule) }
