@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
 	"github.com/ringlimit/ringlimit/internal/requests/oversize"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -103,7 +103,7 @@ func (p *Policy) validate() (err error) {
 	}
 	fitted := p.limit
 	oversize.Fit(&fitted) // as each check does
-	if _, err := rules.CompileCallerLimit(fitted); err != nil {
+	if _, err := match.CompileCallerLimit(fitted); err != nil {
 		return p.explain(err)
 	}
 	addresses := p.options.addressSettings()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -67,7 +68,7 @@ func TestOtherLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range map[int]int64{0: 100, 4: 20} {
-		var m rules.Matches
+		var m match.Matches
 		key := s.Key(i)
 		if err := set.Match(&limit.Request{Key: s.Name(key), Route: s.Route(key)}, &m); err != nil || m.Winners[0].Rule.Limit != want {
 			t.Errorf("%s: %+v, %v; want the limit %d", s.Name(key), m.Winners, err, want)
@@ -83,7 +84,7 @@ func TestRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, k := range s.Current() {
-		var m rules.Matches
+		var m match.Matches
 		req := limit.Request{Key: s.Name(k), Route: s.Route(k)}
 		if err := set.Match(&req, &m); err != nil || len(m.Winners) != 1 {
 			t.Fatalf("%s has the limits %+v: %v", req.Key, m.Winners, err)

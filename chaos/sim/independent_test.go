@@ -6,6 +6,7 @@ import (
 
 	countername "github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -21,7 +22,7 @@ func limitsOfOneClient(t *testing.T, seed uint64, rename func(countername.Name) 
 		if key >= 20 {
 			declared.Name = "login"
 		}
-		var matches rules.Matches
+		var matches match.Matches
 		if err := new(rules.Set).Match(&limit.Request{Key: "ann", Limit: &declared}, &matches); err != nil {
 			t.Fatal(err)
 		}

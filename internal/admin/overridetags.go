@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -26,8 +27,8 @@ func tagOfOverride(seen *status.Override, n *node.Node) string {
 		name.Kind = rules.AccountEntity
 	}
 	entry, _ := n.Entity(name) // first, so that the tag is not newer than the overrides below
-	customer, _ := rules.CustomerOf(n.Rules(), name)
-	isUnchanged := slices.ContainsFunc(customer.Overrides(), func(o rules.CustomerOverride) bool {
+	customer, _ := n.Rules().DescribeCustomer(name)
+	isUnchanged := slices.ContainsFunc(customer.Overrides(), func(o match.OverrideDescription) bool {
 		return o.Rule == seen.Rule && o.Text == seen.Text && o.Until.Equal(seen.Until)
 	})
 	if !isUnchanged {

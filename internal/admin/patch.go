@@ -135,7 +135,7 @@ func (p *patching) target() (rules.EntityName, error) {
 	if _, exists := p.node.Entity(entity); exists || entity.Kind != rules.ClientEntity {
 		return entity, nil
 	}
-	hidden, same := rules.HiddenEntry(p.node.Rules(), entity.Name)
+	hidden, same := p.node.Rules().HiddenEntry(entity.Name)
 	if hidden != "" && !same {
 		detail := fmt.Sprintf("the client gets its rules from the entry of the network %s, which a new entry would hide; "+
 			"change that entry, or write a whole entry for the client", hidden)

@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // HasBlocks reports whether any of the limits has block_for.
-func HasBlocks(winners []rules.Winner) bool {
+func HasBlocks(winners []match.Winner) bool {
 	for i := range winners {
 		if winners[i].Rule.Block() != nil {
 			return true
@@ -26,7 +26,7 @@ type Blocker struct {
 	// DecideAll answers calls, like the method of Counters.
 	DecideAll func(calls []owner.Call, verdicts []limit.Verdict) error
 	// Ask writes the verdicts of the limits' own counters. If refused is set, it charges nothing.
-	Ask func(winners []rules.Winner, refused bool, limits []limit.Verdict) error
+	Ask func(winners []match.Winner, refused bool, limits []limit.Verdict) error
 }
 
 // blocks has the verdict of each rule that has blocked the client. A rule has several counters if the
@@ -35,7 +35,7 @@ type blocks map[*algorithm.Rule]limit.Verdict
 
 // Decide writes the verdict of each winner to limits. The mode is Take or Peek. It first looks at the
 // blocks, then asks the limits, and finally starts a block for each denial.
-func (b Blocker) Decide(winners []rules.Winner, mode algorithm.Mode, limits []limit.Verdict) error {
+func (b Blocker) Decide(winners []match.Winner, mode algorithm.Mode, limits []limit.Verdict) error {
 	blocked, err := b.askBlocks(winners, algorithm.Peek)
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (b Blocker) Decide(winners []rules.Winner, mode algorithm.Mode, limits []li
 	}
 	// A blocked limit is asked too, because its quota may return later than the block ends. The exception is
 	// a shadow limit of a request that goes on, which would be charged.
-	skips := func(w rules.Winner) bool { return !refused && blocked.has(w.Rule) }
+	skips := func(w match.Winner) bool { return !refused && blocked.has(w.Rule) }
 	asked := slices.DeleteFunc(slices.Clone(winners), skips)
 	answers := make([]limit.Verdict, len(asked))
 	if err := b.Ask(asked, refused, answers); err != nil {
@@ -96,7 +96,7 @@ func blockedVerdict(denial, quota limit.Verdict) limit.Verdict {
 }
 
 // askBlocks looks at the blocks of the winners, or starts them if the mode is Take.
-func (b Blocker) askBlocks(winners []rules.Winner, mode algorithm.Mode) (blocks, error) {
+func (b Blocker) askBlocks(winners []match.Winner, mode algorithm.Mode) (blocks, error) {
 	var calls []owner.Call
 	var ruleOf []*algorithm.Rule
 	for i := range winners {
@@ -136,7 +136,7 @@ func (b Blocker) askBlocks(winners []rules.Winner, mode algorithm.Mode) (blocks,
 
 // start blocks the client by each rule that has denied the request, and changes those verdicts to say so.
 // If a block's owner does not answer, the denial stays as it is, and the next denial tries again.
-func (b Blocker) start(winners []rules.Winner, limits []limit.Verdict) {
+func (b Blocker) start(winners []match.Winner, limits []limit.Verdict) {
 	var denying []*algorithm.Rule
 	for i := range winners {
 		if w := &winners[i]; w.Rule.Block() != nil && b.isOverLimit(w, &limits[i]) {
@@ -146,7 +146,7 @@ func (b Blocker) start(winners []rules.Winner, limits []limit.Verdict) {
 	if denying == nil {
 		return
 	}
-	starting := slices.DeleteFunc(slices.Clone(winners), func(w rules.Winner) bool { return !slices.Contains(denying, w.Rule) })
+	starting := slices.DeleteFunc(slices.Clone(winners), func(w match.Winner) bool { return !slices.Contains(denying, w.Rule) })
 	blocked, _ := b.askBlocks(starting, algorithm.Take)
 	for i := range winners {
 		limits[i] = blocked.apply(winners[i].Rule, limits[i])
@@ -155,7 +155,7 @@ func (b Blocker) start(winners []rules.Winner, limits []limit.Verdict) {
 
 // isOverLimit reports whether the owner has denied the request because the quota is used up. A cached
 // denial may be older than a reset, so the owner is asked whether it still holds.
-func (b Blocker) isOverLimit(w *rules.Winner, v *limit.Verdict) bool {
+func (b Blocker) isOverLimit(w *match.Winner, v *limit.Verdict) bool {
 	if v.Allowed || v.Reason != limit.NoReason || v.Source == limit.SourceFallback {
 		return false
 	}
@@ -179,7 +179,7 @@ func (e *Engine) askWithBlocks(ctx context.Context, s *scratch, limits []limit.V
 			}
 			return e.cfg.Counters.DecideAll(blockCtx, calls, verdicts)
 		},
-		Ask: func(winners []rules.Winner, refused bool, limits []limit.Verdict) error {
+		Ask: func(winners []match.Winner, refused bool, limits []limit.Verdict) error {
 			blockCtx = context.WithoutCancel(ctx) // a client must not escape its block by hanging up
 			terms := s.terms
 			terms.Refused = terms.Refused || refused

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/requests/oversize"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -32,7 +32,7 @@ type callerLimits struct {
 }
 
 type callerLimit struct {
-	compiled       *rules.CallerRule
+	compiled       *match.CallerRule
 	numbers        callerNumbers // of compiled
 	name, timezone string        // copies, because the caller's may be part of a large message
 	used           atomic.Int64  // the time of the last request, to within a second
@@ -49,9 +49,9 @@ func newCallerLimits(cfg *Config) *callerLimits {
 	}
 }
 
-// compile is rules.CompileCallerLimit for the limits that this node accepts. It does not allocate if l was used
+// compile is match.CompileCallerLimit for the limits that this node accepts. It does not allocate if l was used
 // recently.
-func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRule, error) {
+func (c *callerLimits) compile(l limit.CallerLimit, key string) (*match.CallerRule, error) {
 	if err := c.checkAvailable(); err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (c *callerLimits) variantOf(l limit.CallerLimit, now int64) (*variant, erro
 	oversize.Fit(&fitted)
 	known := c.find(&fitted)
 	if known == nil {
-		compiled, err := rules.CompileCallerLimit(fitted)
+		compiled, err := match.CompileCallerLimit(fitted)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func (c *callerLimits) checkAvailable() error {
 	return nil
 }
 
-func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *rules.CallerRule) *callerLimit {
+func (c *callerLimits) add(now int64, l limit.CallerLimit, compiled *match.CallerRule) *callerLimit {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	slot := slotOf(l)
@@ -183,12 +183,12 @@ func (c *callerLimits) sweep(now int64) {
 }
 
 // newMatches returns Matches that accept only the callers' limits that this Engine accepts.
-func (e *Engine) newMatches() rules.Matches {
-	return rules.Matches{CompileLimit: e.callers.compile}
+func (e *Engine) newMatches() match.Matches {
+	return match.Matches{CompileLimit: e.callers.compile}
 }
 
 // newCheckMatches is like newMatches, for requests whose keys visitors may choose.
-func (e *Engine) newCheckMatches() rules.Matches {
+func (e *Engine) newCheckMatches() match.Matches {
 	m := e.newMatches()
 	m.DistrustKeys()
 	return m

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -27,7 +27,7 @@ func numbersOf(l *limit.CallerLimit) callerNumbers {
 type variant struct {
 	hash     uint64 // of limit; set by variantCache.put
 	of       *callerLimit
-	compiled *rules.CallerRule
+	compiled *match.CallerRule
 	limit    limit.CallerLimit
 	samples  sampler
 }

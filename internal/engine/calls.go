@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -35,7 +35,7 @@ func (t *Terms) holds(rule *algorithm.Rule) bool {
 
 // fill sets the fields of an empty charge. Returning a charge instead would be three times as slow,
 // because the CPU stalls when it copies a value that it has only just stored.
-func (t *Terms) fill(c *algorithm.Charge, w *rules.Winner) {
+func (t *Terms) fill(c *algorithm.Charge, w *match.Winner) {
 	c.Counter = w.Counter
 	c.Rule = w.Rule
 	c.Window = w.Rule.Length
@@ -53,8 +53,8 @@ func (t *Terms) fill(c *algorithm.Charge, w *rules.Winner) {
 // AppendCalls appends a call for each of the limits that has a counter. A limit has none if the request
 // lacks a value that the limit counts by. That refuses the request, unless the limit is a shadow. The
 // calls of a refused request must be viewed, and not charged.
-func AppendCalls(calls []owner.Call, winners []rules.Winner, terms *Terms) (_ []owner.Call, refused bool) {
-	refused = terms.Refused || slices.ContainsFunc(winners, func(w rules.Winner) bool { return w.Missing != "" && !w.Rule.Shadow })
+func AppendCalls(calls []owner.Call, winners []match.Winner, terms *Terms) (_ []owner.Call, refused bool) {
+	refused = terms.Refused || slices.ContainsFunc(winners, func(w match.Winner) bool { return w.Missing != "" && !w.Rule.Shadow })
 	for i := range winners {
 		if winners[i].Missing != "" {
 			continue

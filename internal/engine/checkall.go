@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -60,7 +61,7 @@ type batch struct {
 	ctx     context.Context
 	set     *rules.Set
 	reqs    []limit.Request
-	matches rules.Matches
+	matches match.Matches
 	verdict limit.Verdict // for a request that needs no counter
 	hop     hop
 	stripe  int // for Metrics.Decided
@@ -128,7 +129,7 @@ func mayBeLate(req *limit.Request, rule *algorithm.Rule) bool {
 	return req.MaxDelay != 0 && delaysRequests(rule)
 }
 
-func (b *batch) addCall(i int, w *rules.Winner) {
+func (b *batch) addCall(i int, w *match.Winner) {
 	req := &b.reqs[i]
 	b.indexes = append(b.indexes, i)
 	b.calls = append(b.calls, owner.Call{})
@@ -182,7 +183,7 @@ func (b *batch) decided(k int, v *limit.Verdict, err error) {
 	if req := &b.reqs[b.indexes[k]]; err == nil && isFromStore(req) {
 		b.hop.add(v)
 		s := b.engine.begin(req, b.calls[k].Mode)
-		b.engine.observeStore(req, []rules.Winner{{Counter: b.calls[k].Counter}}, v, s)
+		b.engine.observeStore(req, []match.Winner{{Counter: b.calls[k].Counter}}, v, s)
 		b.engine.release(s)
 	} else if err == nil {
 		showWholeLimit(v)

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,7 +20,7 @@ import (
 // interface has to be on the heap, so it is pooled here, and a local check allocates nothing.
 type scratch struct {
 	terms    Terms
-	matches  rules.Matches
+	matches  match.Matches
 	call     [1]owner.Call    // for a request with one limit
 	calls    []owner.Call     // for a request with several limits
 	limits   []limit.Verdict  // spare capacity for the verdicts of several limits
@@ -114,9 +115,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 // chargeNothing changes the terms for a request that costs 0, and reports whether it is now only a peek. A free
 // reservation still needs its concurrency slots.
 func (s *scratch) chargeNothing() (isPeek bool) {
-	isSlots := func(w rules.Winner) bool { return w.Rule.Algorithm == limit.Concurrency }
+	isSlots := func(w match.Winner) bool { return w.Rule.Algorithm == limit.Concurrency }
 	if s.terms.Reservation != nil && slices.ContainsFunc(s.matches.Winners, isSlots) {
-		s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !isSlots(w) })
+		s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w match.Winner) bool { return !isSlots(w) })
 		return false
 	}
 	s.terms.Mode = algorithm.Peek
@@ -125,7 +126,7 @@ func (s *scratch) chargeNothing() (isPeek bool) {
 }
 
 // match validates req and finds its limits. It replaces a key that needs a hash.
-func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) error {
+func (e *Engine) match(set *rules.Set, req *limit.Request, m *match.Matches) error {
 	if err := e.failed(); err != nil {
 		return err
 	}
@@ -224,7 +225,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 }
 
 // askCounters writes the verdict of each winner to limits.
-func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Winner, terms *Terms, limits []limit.Verdict) error {
+func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []match.Winner, terms *Terms, limits []limit.Verdict) error {
 	calls, refused := AppendCalls(s.calls, winners, terms)
 	s.calls = calls
 	for i := range calls {

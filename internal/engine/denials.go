@@ -9,14 +9,14 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // noteDenial remembers which of the winners has denied a request, so that a lookup of its key finds the counter.
-func (e *Engine) noteDenial(req *limit.Request, winners []rules.Winner, v *limit.Verdict) {
+func (e *Engine) noteDenial(req *limit.Request, winners []match.Winner, v *limit.Verdict) {
 	for i := range winners {
 		if winners[i].Rule == algorithm.RuleOf(v.Rule) {
 			e.noteDenyingCounter(req, winners[i].Counter, v)
@@ -35,7 +35,7 @@ func (e *Engine) noteDenyingCounter(req *limit.Request, name counter.Name, v *li
 	}
 	e.cfg.Denials.Note(e.cfg.Now(), req.Key, name, v.RetryAfter, func() search.Denial {
 		// An account from the key's entry must not be remembered, because the entry may change.
-		if c, _ := rules.ParseCounter(name); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
+		if c, _ := match.ParseCounter(name); c.Account != "" && c.Account != req.Attributes[limit.AccountAttribute] {
 			return search.Denial{}
 		}
 		return search.Denial{Clients: []string{strings.Clone(e.shownName(req))}}

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -31,7 +32,7 @@ type refusal struct {
 
 // A member is one counter of a group.
 type member struct {
-	rules.Winner
+	match.Winner
 	check *limit.Request
 	// take is the call that charges or holds the cost. It is a Peek if the check only peeks.
 	take owner.Call
@@ -102,7 +103,7 @@ func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBac
 	return nil
 }
 
-func (e *Engine) refuseMissing(g *group, w *rules.Winner, mode algorithm.Mode) {
+func (e *Engine) refuseMissing(g *group, w *match.Winner, mode algorithm.Mode) {
 	if w.Rule.Shadow {
 		return
 	}
@@ -124,7 +125,7 @@ func (g *group) add(m member) error {
 	return nil
 }
 
-func (e *Engine) newMember(w rules.Winner, check *costedCheck, fallsBack bool) member {
+func (e *Engine) newMember(w match.Winner, check *costedCheck, fallsBack bool) member {
 	req := &check.Request
 	m := member{Winner: w, check: req, countsCost: check.countsCost}
 	m.fallsBack = fallsBack || w.Rule.OnFailure == limit.FailAllow || w.Rule.Shadow

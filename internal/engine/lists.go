@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -56,7 +57,7 @@ func (b *batch) askLists(req *limit.Request) bool {
 // askLists reports whether the request is blocked or exempt, and if so writes its verdict to v.
 //
 // A block does not stop a refund or a resumed hold. Both belong to a request that was allowed earlier.
-func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *rules.Matches, v *limit.Verdict) bool {
+func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *match.Matches, v *limit.Verdict) bool {
 	now := e.now()
 	if !terms.obeysBlocks() {
 		exempt := set.Lists().IsExempt(req, now, m.Buffers())

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -22,7 +22,7 @@ func (e *Engine) nameUnknown(req *limit.Request) bool {
 //
 // The old name is the plain key with names: both, the hash that the client had in a former cluster, or the
 // name from before a rule got its `counter`.
-func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rules.Winner, limits []limit.Verdict) {
+func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []match.Winner, limits []limit.Verdict) {
 	for i := range limits {
 		rule := algorithm.RuleOf(limits[i].Rule)
 		isBucket := rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket
@@ -45,7 +45,7 @@ func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rul
 
 // isEmptiestFormer reports whether winners[i] is the first of its rule's former names with the least left. Leveling a
 // bucket with each of them would take too much for a moment.
-func isEmptiestFormer(winners []rules.Winner, limits []limit.Verdict, i int) bool {
+func isEmptiestFormer(winners []match.Winner, limits []limit.Verdict, i int) bool {
 	for k := range limits {
 		if !winners[k].Former || limits[k].Rule != limits[i].Rule || !isFromOwner(&limits[k]) || limits[k].Reason == limit.Blocked {
 			continue
@@ -61,7 +61,7 @@ func isEmptiestFormer(winners []rules.Winner, limits []limit.Verdict, i int) boo
 // levelBucket takes from the counter of w, whose verdict is current, what it has left beyond old. Other
 // requests may do the same concurrently, so it refunds what turns out to be too much. If the owner does not
 // answer, the next request tries again.
-func (e *Engine) levelBucket(ctx context.Context, localOnly bool, w *rules.Winner, current, old *limit.Verdict) {
+func (e *Engine) levelBucket(ctx context.Context, localOnly bool, w *match.Winner, current, old *limit.Verdict) {
 	excess := uncharged(current) - uncharged(old)
 	if excess <= 0 || old.Reason == limit.Blocked || !isFromOwner(current) || !isFromOwner(old) {
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -31,7 +31,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	if set.HasLists() && e.decideListed(set, &req, s, &v) {
 		return v, true
 	}
-	enforced := slices.ContainsFunc(s.matches.Winners, func(w rules.Winner) bool { return !w.Rule.Shadow })
+	enforced := slices.ContainsFunc(s.matches.Winners, func(w match.Winner) bool { return !w.Rule.Shadow })
 	if !enforced && shed {
 		return limit.Verdict{Allowed: true}, true
 	}
@@ -55,7 +55,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 }
 
 // recallDenials returns the limits in s.matches that are known to deny the request, and their verdicts.
-func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, limits []limit.Verdict) {
+func (e *Engine) recallDenials(s *scratch, shed bool) (denying []match.Winner, limits []limit.Verdict) {
 	for i := range s.matches.Winners {
 		w := &s.matches.Winners[i]
 		if w.Rule.Shadow || w.Missing != "" {

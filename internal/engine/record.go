@@ -5,7 +5,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -21,7 +21,7 @@ func (e *Engine) record(counter []byte, isSecret bool, mode algorithm.Mode, v *l
 
 // recordMissing records all requests that lack the same value as one client. When a gateway drops a
 // header, every client is refused, and the list should show that cause.
-func (e *Engine) recordMissing(w *rules.Winner, mode algorithm.Mode, v *limit.Verdict) {
+func (e *Engine) recordMissing(w *match.Winner, mode algorithm.Mode, v *limit.Verdict) {
 	if mode == algorithm.Take && e.cfg.Recorder != nil {
 		counter := []byte(w.Rule.Tier + "/" + w.Rule.Name + "/" + w.Missing)
 		e.cfg.Recorder.Note(counter, v, func() (string, status.Subject) {

@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/internal/requests/undo"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -41,7 +41,7 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 		return limit.Verdict{}, err
 	}
 	isHeld := refundable.IsHeld(&checked)
-	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !wasCharged(w.Rule, charged, isHeld) })
+	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w match.Winner) bool { return !wasCharged(w.Rule, charged, isHeld) })
 	if err := e.ask(ctx, s); err != nil {
 		return limit.Verdict{}, err
 	}

@@ -5,14 +5,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 )
 
 // mayHoldRefundable reports whether a refundable request with these limits is held instead of charged. It is not if
 // a limit has an estimate, because a hold is settled with one cost for all its limits.
-func mayHoldRefundable(winners []rules.Winner) bool {
-	hasEstimate := func(w rules.Winner) bool { return w.Rule.Estimate > 0 }
-	needsHold := func(w rules.Winner) bool { return !w.Rule.Quiet && !w.Rule.Shadow && holdsRefundable(w.Rule) }
+func mayHoldRefundable(winners []match.Winner) bool {
+	hasEstimate := func(w match.Winner) bool { return w.Rule.Estimate > 0 }
+	needsHold := func(w match.Winner) bool { return !w.Rule.Quiet && !w.Rule.Shadow && holdsRefundable(w.Rule) }
 	return !slices.ContainsFunc(winners, hasEstimate) && slices.ContainsFunc(winners, needsHold)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -44,7 +45,7 @@ func (e *Engine) reserve(ctx context.Context, set *rules.Set, req *limit.Request
 
 // dropCharged removes the limits that do not hold from a resumed request. Its first node has charged them.
 func (s *scratch) dropCharged() {
-	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool {
+	s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w match.Winner) bool {
 		kind, _ := w.Rule.Reservation(&s.reservation)
 		return kind == algorithm.NoHold || w.Missing != ""
 	})

@@ -4,6 +4,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -11,7 +12,7 @@ import (
 func isCredential(req *limit.Request) bool { return req.Secret && !req.Readable }
 
 // spell gives the counters of a request the names that the cluster stores.
-func (e *Engine) spell(set *rules.Set, req *limit.Request, m *rules.Matches) {
+func (e *Engine) spell(set *rules.Set, req *limit.Request, m *match.Matches) {
 	spelling := counter.Readable
 	if isCredential(req) {
 		spelling = counter.Secret

@@ -9,7 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -64,7 +64,7 @@ func (s *shownVerdict) set(v *limit.Verdict, sent *limit.CallerLimit) {
 }
 
 // observeStore counts and records the verdict of a store's request. The winners have a counter for each of the key's names.
-func (e *Engine) observeStore(req *limit.Request, winners []rules.Winner, v *limit.Verdict, s *scratch) {
+func (e *Engine) observeStore(req *limit.Request, winners []match.Winner, v *limit.Verdict, s *scratch) {
 	if limits := v.Limits(); requests.IsShadow(req) && len(limits) > 0 {
 		v = &limits[0]
 	}

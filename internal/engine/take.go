@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/hold"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -93,7 +93,7 @@ func (e *Engine) decideAndSplit(ctx context.Context, calls []owner.Call, verdict
 }
 
 // answered returns copies of the verdicts that an outlook has, and their limits.
-func (g *group) answered(seen *outlook) (limits []limit.Verdict, winners []rules.Winner) {
+func (g *group) answered(seen *outlook) (limits []limit.Verdict, winners []match.Winner) {
 	for i := range seen.limits {
 		if seen.limits[i].Rule != nil {
 			limits = append(limits, seen.limits[i])

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -45,7 +45,7 @@ func (e *Engine) askInTime(ctx context.Context, s *scratch, maxDelay time.Durati
 }
 
 // peek returns how one limit would decide the request.
-func (e *Engine) peek(ctx context.Context, terms Terms, w *rules.Winner) (v limit.Verdict, err error) {
+func (e *Engine) peek(ctx context.Context, terms Terms, w *match.Winner) (v limit.Verdict, err error) {
 	call := owner.Call{LocalOnly: terms.LocalOnly}
 	terms.Mode = algorithm.Peek
 	terms.fill(&call.Charge, w)

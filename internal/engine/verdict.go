@@ -3,13 +3,13 @@ package engine
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // FillMissing sets limits[i] to the verdict of winners[i]. The answers are the verdicts of the calls that
 // AppendCalls made for these winners. They may be stored at the end of limits.
-func FillMissing(limits []limit.Verdict, winners []rules.Winner, answers []limit.Verdict) {
+func FillMissing(limits []limit.Verdict, winners []match.Winner, answers []limit.Verdict) {
 	for i := range winners {
 		if winners[i].Missing != "" {
 			limits[i] = missingVerdict(&winners[i])
@@ -21,26 +21,26 @@ func FillMissing(limits []limit.Verdict, winners []rules.Winner, answers []limit
 }
 
 // missingVerdict is the verdict of a limit that counts by a value which the request lacks.
-func missingVerdict(w *rules.Winner) limit.Verdict {
+func missingVerdict(w *match.Winner) limit.Verdict {
 	return limit.Verdict{Rule: w.Rule.Public(), Reason: limit.MissingDimension, Limit: w.Rule.Capacity()}
 }
 
 // isSimple reports whether a request has one limit, whose verdict is the verdict of the request.
-func isSimple(winners []rules.Winner) bool { return len(winners) == 1 && !winners[0].Rule.Shadow }
+func isSimple(winners []match.Winner) bool { return len(winners) == 1 && !winners[0].Rule.Shadow }
 
 // needsOneCall reports whether a single call to a single counter decides a request.
-func needsOneCall(winners []rules.Winner) bool {
+func needsOneCall(winners []match.Winner) bool {
 	return isSimple(winners) && winners[0].Missing == "" && winners[0].Rule.Block() == nil
 }
 
 // hasSeveralNames reports whether a rule counts the client under more than one name.
-func hasSeveralNames(winners []rules.Winner) bool {
-	return slices.ContainsFunc(winners, func(w rules.Winner) bool { return w.Hashed })
+func hasSeveralNames(winners []match.Winner) bool {
+	return slices.ContainsFunc(winners, func(w match.Winner) bool { return w.Hashed })
 }
 
 // Combine returns the verdict of a request, given the verdict of each of its limits. It changes limits,
 // and the result may refer to them; see [limit.Verdict.Limits].
-func Combine(limits []limit.Verdict, winners []rules.Winner) limit.Verdict {
+func Combine(limits []limit.Verdict, winners []match.Winner) limit.Verdict {
 	switch {
 	case len(winners) == 0:
 		return limit.Verdict{Allowed: true}
@@ -71,7 +71,7 @@ func tightestPerRule(limits []limit.Verdict) []limit.Verdict {
 }
 
 // tightestName returns the verdict of winners[i], or a tighter one of the same limit under a former name.
-func tightestName(winners []rules.Winner, limits []limit.Verdict, i int) *limit.Verdict {
+func tightestName(winners []match.Winner, limits []limit.Verdict, i int) *limit.Verdict {
 	v := &limits[i]
 	for k := i + 1; k < len(winners); k++ {
 		if winners[k].Former && winners[k].Rule == winners[i].Rule && isTighter(&limits[k], v) {

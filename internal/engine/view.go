@@ -7,6 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -14,7 +15,7 @@ import (
 // ViewConfig makes a view of the usage see the rules and the counters that checks see.
 type ViewConfig struct {
 	Rules       func() *rules.Set // returns the rules that apply now
-	NewMatches  func() rules.Matches
+	NewMatches  func() match.Matches
 	Counters    ViewCounters
 	Now         func() time.Time
 	Failed      func() error // returns the error that all requests get, or nil

@@ -20,6 +20,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -182,7 +183,7 @@ func (g generator) callerLimit() *limit.CallerLimit {
 		if g.oneIn(5) {
 			l.Algorithm = 0
 		}
-		if _, err := internal.CompileCallerLimit(l); err == nil {
+		if _, err := match.CompileCallerLimit(l); err == nil {
 			return &l
 		}
 	}

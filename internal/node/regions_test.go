@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -238,7 +239,7 @@ func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
 		set, _ := p.rules(2).With(map[rules.EntityName][]byte{tierOf("login"): []byte(`{"rules":[{"name":"quota","algorithm":"fixed_window","limit":5,"window":"day"}]}`)})
 		a := p.start(0, set)
 		defer stop(t, a...)
-		var m, quota rules.Matches
+		var m, quota match.Matches
 		_, _ = set.Match(&limit.Request{Key: "k", Tier: "login"}, &m), set.Match(&limit.Request{Key: "k"}, &quota)
 		asked := borrow.Request{Counter: m.Winners[0].Counter, Rule: quota.Winners[0].Rule.ID(), Region: true, Lease: 1, Number: 1, Want: 1}
 		right := asked

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -41,7 +41,7 @@ tiers:
 // owners names who counts each limit of a request.
 func owners(t testing.TB, n *Node, req limit.Request) (ids []membership.NodeID) {
 	t.Helper()
-	var m rules.Matches
+	var m match.Matches
 	if err := n.Rules().Match(&req, &m); err != nil {
 		t.Fatal(err)
 	}

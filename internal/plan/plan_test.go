@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/limit"
@@ -215,7 +216,7 @@ func TestAProposedTierIsNotLimitedByTheRoutesOfTheDefaultTier(t *testing.T) {
 	}}
 	var text strings.Builder
 	p.write(&text)
-	var m rules.Matches
+	var m match.Matches
 	err := parse(t, text.String()).Match(&limit.Request{Key: "a", Tier: "pro", Route: "GET /search"}, &m)
 	if err != nil || len(m.Winners) != 1 || m.Winners[0].Rule.Tier != "pro" {
 		t.Errorf("got %+v, %v from\n%s", m.Winners, err, &text)

@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/duration"
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -145,9 +146,9 @@ func (t *Traffic) sortByClient(ctx context.Context, wish Wish, p *proposal, l *l
 	for rule := range set.Rules() {
 		indexes[rule] = slices.IndexFunc(p.classes, func(c *class) bool { return c.tier == rule.Tier && c.name == rule.Name })
 	}
-	var m rules.Matches
+	var m match.Matches
 	return t.each(ctx, "sorting by client", func(r *request) error {
-		if match(set, &r.check, &m) != nil {
+		if matchCheck(set, &r.check, &m) != nil {
 			return nil // no node decides it
 		}
 		for _, w := range m.Winners {

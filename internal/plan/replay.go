@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -68,7 +69,7 @@ type cluster struct {
 	serial  uint64
 	tended  int64
 
-	matches rules.Matches
+	matches match.Matches
 	calls   []owner.Call
 	answers []limit.Verdict // to the calls
 	limits  []limit.Verdict // one for each match
@@ -96,7 +97,7 @@ func newCluster(set *rules.Set) *cluster {
 
 func (c *cluster) decide(r *request) outcome {
 	c.pass(r.Time)
-	if err := match(c.set.At(time.Unix(0, r.Time)), &r.check, &c.matches); err != nil {
+	if err := matchCheck(c.set.At(time.Unix(0, r.Time)), &r.check, &c.matches); err != nil {
 		return outcome{undecided: true}
 	}
 	if o, listed := c.askLists(r); listed {
@@ -126,12 +127,12 @@ func (c *cluster) askLists(r *request) (o outcome, listed bool) {
 	}
 	v := listing.Verdict(at)
 	c.limits = append(c.limits[:0], v)
-	c.matches.Winners = append(c.matches.Winners[:0], rules.Winner{Rule: algorithm.RuleOf(v.Rule)})
+	c.matches.Winners = append(c.matches.Winners[:0], match.Winner{Rule: algorithm.RuleOf(v.Rule)})
 	return outcome{limits: c.limits, refusedBy: algorithm.RuleOf(v.Rule)}, true
 }
 
 // askLimits writes the verdict of each winner to c.limits.
-func (c *cluster) askLimits(r *request, winners []rules.Winner) error {
+func (c *cluster) askLimits(r *request, winners []match.Winner) error {
 	if !engine.HasBlocks(winners) {
 		return c.askUnblocked(r, winners, false, c.limits)
 	}
@@ -139,14 +140,14 @@ func (c *cluster) askLimits(r *request, winners []rules.Winner) error {
 		DecideAll: func(calls []owner.Call, verdicts []limit.Verdict) error {
 			return c.table.DecideAll(r.Time, calls, verdicts)
 		},
-		Ask: func(winners []rules.Winner, refused bool, limits []limit.Verdict) error {
+		Ask: func(winners []match.Winner, refused bool, limits []limit.Verdict) error {
 			return c.askUnblocked(r, winners, refused, limits)
 		},
 	}.Decide(winners, algorithm.Take, c.limits)
 }
 
 // askUnblocked writes the verdict of each winner to limits, and lets the request run if it holds anything.
-func (c *cluster) askUnblocked(r *request, winners []rules.Winner, refused bool, limits []limit.Verdict) error {
+func (c *cluster) askUnblocked(r *request, winners []match.Winner, refused bool, limits []limit.Verdict) error {
 	if err := c.askCounters(r, winners, refused); err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (c *cluster) askUnblocked(r *request, winners []rules.Winner, refused bool,
 
 // askCounters asks as the middleware does. Rules with an estimate hold their estimate, because they would
 // learn the cost in the log only when the request ends.
-func (c *cluster) askCounters(r *request, winners []rules.Winner, refused bool) error {
+func (c *cluster) askCounters(r *request, winners []match.Winner, refused bool) error {
 	terms := engine.Terms{Mode: algorithm.Take, Refused: refused, Cost: r.check.Cost, Reservation: &limit.Request{AsRuled: true}}
 	calls, refused := engine.AppendCalls(c.calls[:0], winners, &terms)
 	c.calls = calls

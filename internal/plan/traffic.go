@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/plan/spool"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -121,8 +122,8 @@ func KeyOf(client string) string {
 	return client
 }
 
-// match finds the limits of a check. As at a gateway, a tier that the rules do not have is the default one.
-func match(set *rules.Set, check *limit.Request, m *rules.Matches) error {
+// matchCheck finds the limits of a check. As at a gateway, a tier that the rules do not have is the default one.
+func matchCheck(set *rules.Set, check *limit.Request, m *match.Matches) error {
 	if _, known := set.TierJSON(check.Tier); !known && check.Tier != "" {
 		plain := *check
 		plain.Tier = ""

@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 )
 
 const (
@@ -29,7 +30,7 @@ const (
 type catalog struct {
 	digest        uint64
 	bucketDigests []byte
-	buckets       [bucketCount][]rules.GlobalLimit
+	buckets       [bucketCount][]match.GlobalLimit
 	hashesNames   bool
 }
 
@@ -95,7 +96,7 @@ func (c *catalog) addBuckets(reply *peerpb.HelloResponse, theirDigests []byte) {
 
 // message describes a limit to another region. A cluster that hashes names sends a client's id only if
 // the id is a hash, because any other id may be an API key.
-func (c *catalog) message(l rules.GlobalLimit) *peerpb.GlobalLimit {
+func (c *catalog) message(l match.GlobalLimit) *peerpb.GlobalLimit {
 	m := &peerpb.GlobalLimit{Key: l.Key, Digest: l.Digest, Rule: l.Rule.Name, Spec: algorithm.EncodeSpec(l.Rule.Spec)}
 	mayBeSecret := c.hashesNames && l.Of.Kind == rules.ClientEntity && !strings.HasPrefix(l.Of.Name, rules.HashedPrefix)
 	if !mayBeSecret {
@@ -107,7 +108,7 @@ func (c *catalog) message(l rules.GlobalLimit) *peerpb.GlobalLimit {
 // difference is a global limit that two regions do not have in common. One of the two sides may be nil.
 type difference struct {
 	key   uint64
-	here  *rules.GlobalLimit
+	here  *match.GlobalLimit
 	there *peerpb.GlobalLimit
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -29,9 +30,9 @@ func (r *Regions) shareOf(now int64, counter []byte, counted *algorithm.Rule) (s
 // keptSets is how many replaced Sets a node remembers.
 const keptSets = 8
 
-// earlierFor returns the Sets to remember once next replaces p.set, newest first. A counter that several tiers
+// earlierFor returns the tables to remember once next replaces p.set, newest first. A counter that several tiers
 // share has only the ID of its latest rule, and these Sets tell which tier had that rule.
-func (p *parts) earlierFor(next *rules.Set) []*rules.Set {
+func (p *parts) earlierFor(next *rules.Set) []*match.Table {
 	if p == nil || p.history == nil || !next.HasGlobalRules() || !next.SharesCounters() {
 		return nil
 	}
@@ -39,7 +40,7 @@ func (p *parts) earlierFor(next *rules.Set) []*rules.Set {
 		return p.earlier
 	}
 	kept := p.earlier[:min(len(p.earlier), keptSets-1)]
-	return append([]*rules.Set{p.set.AsEarlier()}, kept...)
+	return append([]*match.Table{p.set.AsEarlier()}, kept...)
 }
 
 // withGrace returns the region's part of a rule, and by how much the region may exceed it without a debt.

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	public "github.com/ringlimit/ringlimit/rules"
 )
@@ -90,7 +91,7 @@ func TestAReplyStaysWithinTheInputLimits(t *testing.T) {
 	full := newCatalog(new(rules.Set))
 	for bucket := range full.buckets[:maxReplyBuckets] {
 		for range 300 {
-			full.buckets[bucket] = append(full.buckets[bucket], rules.GlobalLimit{Rule: new(algorithm.Rule)})
+			full.buckets[bucket] = append(full.buckets[bucket], match.GlobalLimit{Rule: new(algorithm.Rule)})
 		}
 		full.bucketDigests[bucket*digestBytes] = 1
 	}

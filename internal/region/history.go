@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -110,7 +111,7 @@ func (h *History) shifted(by int64) *History {
 func (h *History) Part(now int64, rule *algorithm.Rule) limit.Part {
 	part := limit.Part{Limit: rule.Limit, Capacity: rule.Capacity()}
 	for _, e := range h.counting(now, rule) {
-		by := rules.PartOf(rule, h.Region, e.Weights)
+		by := match.PartOf(rule, h.Region, e.Weights)
 		part = limit.Part{Limit: min(part.Limit, by.Limit), Capacity: min(part.Capacity, by.Capacity)}
 	}
 	return part
@@ -122,7 +123,7 @@ func (h *History) oldestPart(now int64, rule *algorithm.Rule) limit.Part {
 	if len(eras) == 0 {
 		return h.Part(now, rule)
 	}
-	return rules.PartOf(rule, h.Region, eras[0].Weights)
+	return match.PartOf(rule, h.Region, eras[0].Weights)
 }
 
 // counting returns the lists that bound the region's part of a rule now, the oldest first.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -18,7 +19,7 @@ type parts struct {
 	kept    *History // what the record says; nil: there is none
 	history *History // with the Set's list as its latest; nil: the cluster is no region
 
-	earlier []*rules.Set // see earlierFor
+	earlier []*match.Table // see earlierFor
 
 	rules sync.Map // of *part, by the whole *limit.Rule
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -44,6 +45,9 @@ const (
 	RegionList    = schema.RegionList
 	DigestPrefix  = schema.DigestPrefix
 )
+
+// DefaultTier is the tier of a request that has no other.
+const DefaultTier = match.DefaultTier
 
 // The limits that callers check before they pass rules on.
 const (

@@ -1,6 +1,8 @@
 package rules
 
-import "testing"
+import (
+	"testing"
+)
 
 // PHP writes an empty map as [].
 func TestEmptyListIsEmptyMappingInJSON(t *testing.T) {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
@@ -28,7 +29,11 @@ func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
 		b.listRows[name.Kind] = append(b.listRows[name.Kind], row)
 		return len(ed.Template), ""
 	}
-	b.set.put(name, compileEntity(&ed))
+	if name.Kind.IsList() {
+		b.set.editLists().Put(name, lists.Compile(&ed))
+	} else {
+		b.set.editTable().Add(&ed)
+	}
 	body := ed.Body()
 	stored := PackEntity(name, body)
 	return len(stored), packedProblem(name, body, stored)
@@ -42,28 +47,7 @@ func (b *setBuilder) Finish(file *schema.Outline) {
 	for kind, rows := range b.listRows {
 		b.set.editLists().AddRows(kind, rows)
 	}
-	b.set.joinQuotas()
+	b.set.editTable().JoinQuotas()
 	b.set.link()
-	file.CheckOverrides(b.overrideProblem)
-	b.placeUnused(file)
-}
-
-// overrideProblem says why an override can have no effect, or returns no problem.
-func (b *setBuilder) overrideProblem(o *schema.Override, tier string) (field, problem string) {
-	m := b.set.tiers.misfitOf(o, tier)
-	if m == nil || m.harmless {
-		return "", ""
-	}
-	return m.field, m.text
-}
-
-// placeUnused records where the file has the entries for networks that never apply.
-func (b *setBuilder) placeUnused(file *schema.Outline) {
-	placed := map[string]Problem{}
-	for id := range file.Clients() {
-		if entry, unused := b.set.dir.networks.unused(id); unused {
-			placed[id] = file.ClientProblem(id, b.set.dir.clients.get(id).secret, entry.Text)
-		}
-	}
-	b.set.dir.networks.placed = placed
+	b.set.editTable().CheckFile(file)
 }

@@ -14,7 +14,7 @@ import (
 // call [Set.HashingNames] first.
 func (s *Set) WithHiding(policy *hiding.Policy) *Set {
 	return s.edited(func(next *Set) {
-		next.dir.keys.Hiding = policy
+		next.editTable().SetKeys(hiding.Keys{Namer: s.Keys().Namer, Hiding: policy})
 		next.renameKeys(isSecret, hiding.Key)
 	})
 }
@@ -32,9 +32,9 @@ func (s *Set) HidingKeys() *Set {
 // HidingDomainValues returns the Set with hidden names in the place of the credentials in its Envoy domains.
 func (s *Set) HidingDomainValues() *Set {
 	bodies := map[EntityName][]byte{}
-	for domain, e := range s.domains {
+	for domain, body := range s.Bodies(DomainEntity) {
 		name := EntityName{Kind: DomainEntity, Name: domain}
-		if hidden := hiding.Domain(name, e.body()); !bytes.Equal(hidden, e.body()) {
+		if hidden := hiding.Domain(name, body); !bytes.Equal(hidden, body) {
 			bodies[name] = hidden
 		}
 	}
@@ -47,24 +47,11 @@ func (s *Set) HidingDomainValues() *Set {
 
 // IsPublic reports whether a key of a rule file is no credential, because an entry says secret: false, or because it is
 // the name of an account.
-func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.dir.accounts.has(key) }
+func (s *Set) IsPublic(key string) bool { return s.publicKeys[key] || s.HasAccount(key) }
 
 // renameKeys gives the chosen entries of a cloned Set other names of their keys, and reports whether there are any.
 func (s *Set) renameKeys(isChosen func(key string, secret bool) bool, rename hiding.Func) (changed bool) {
-	before := s.dir.clients // the changes leave this copy alone
-	for id, e := range before.all {
-		if !isChosen(id, e.secret) || !e.secret && !hiding.IsReadable(id) {
-			continue
-		}
-		renamed := EntityName{Kind: ClientEntity, Name: rename(id)}
-		if e.secret || len(e.warnings) > 0 { // warnings name their client
-			body, _ := cutSecret(e.body())
-			e, _ = s.compile(renamed, body) // no problems: it was compiled before
-		}
-		s.remove(EntityName{Kind: ClientEntity, Name: id})
-		s.put(renamed, e)
-		changed = true
-	}
+	changed = s.editTable().RenameClients(isChosen, rename)
 	changedLists := s.editLists().Rewrite(func(e ListEntry) ListEntry {
 		if e.Client != "" && isChosen(e.Client, e.Secret) {
 			e.Client = rename(e.Client)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	ipaddress "github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -238,7 +239,7 @@ func manyNetworks(tb testing.TB, n int) *Set {
 
 func TestMatchListsDoesNotAllocate(t *testing.T) {
 	set := manyNetworks(t, 2_000)
-	var m Matches
+	var m match.Matches
 	for addr, want := range map[string]EntityKind{"1.0.0.1": BlockedEntity, "222.0.0.1": ExemptEntity} {
 		req := limit.Request{Key: "a", IP: netip.MustParseAddr(addr), Route: "GET /healthz"}
 		allocations := testing.AllocsPerRun(10, func() {
@@ -256,7 +257,7 @@ func BenchmarkLists(b *testing.B) {
 	for _, n := range []int{1, 100_000} {
 		set := manyNetworks(b, n)
 		b.Run(fmt.Sprint("match/networks=", n), func(b *testing.B) {
-			var m Matches
+			var m match.Matches
 			req := limit.Request{Key: "alice", Route: "GET /v1/charges"}
 			for i := uint32(0); b.Loop(); i += 2654435761 {
 				req.IP = netip.AddrFrom4([4]byte{byte(i >> 24), byte(i >> 16), byte(i >> 8), byte(i)})

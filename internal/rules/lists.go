@@ -1,17 +1,21 @@
 package rules
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
+	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
+	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// Lists returns the lists blocked and exempt. [Set.Match] does not look at them.
+// Lists returns the lists blocked and exempt. [match.Table.Match] does not look at them.
 func (s *Set) Lists() lists.Lists {
-	return lists.Lists{Entries: &s.lists, Prefix: s.dir.networks.prefix, Keys: s.dir.keys, Accounts: &s.dir, IgnoreCase: s.ignoreCase}
+	return lists.Lists{Entries: &s.lists, Rules: &s.Table}
 }
 
 // HasLists reports whether blocked or exempt has any entry.
@@ -19,12 +23,55 @@ func (s *Set) HasLists() bool { return s.hasLists }
 
 // editLists is for a Set between clone and link.
 func (s *Set) editLists() lists.Editor {
-	return lists.Editor{Entries: &s.lists, Prefix: s.dir.networks.prefix, Edit: s.edit}
+	return lists.Editor{Entries: &s.lists, Prefix: customer.IPv6Prefix(s.IPv6Prefix()), IgnoreCase: s.IgnoresPathCase(), Edit: s.edit}
 }
 
-// listedEntity returns an entry as an entity. Lists do not keep this form, which is several times as large.
-func listedEntity(e *lists.Entry) entity {
-	return entity{plan: new(plan), origin: &origin{template: schema.ListEntryBody(e.ListEntry), listed: e}}
+// Entities is like [match.Table.Entities], but ends with the entries of blocked and exempt.
+func (s *Set) Entities() iter.Seq2[EntityName, []byte] {
+	return func(yield func(EntityName, []byte) bool) {
+		for name, body := range s.Table.Entities() {
+			if !yield(name, body) {
+				return
+			}
+		}
+		s.lists.Entities(yield)
+	}
+}
+
+// Entity is like [match.Table.Entity], but also finds the entries of blocked and exempt.
+func (s *Set) Entity(name EntityName) (body []byte, ok bool) {
+	if e, isListed := s.lists.Entry(name); isListed {
+		return schema.ListEntryBody(e), true
+	}
+	return s.Table.Entity(name)
+}
+
+// WarningsAbout is like [match.Table.WarningsAbout], but also warns of the route of an entry of blocked or exempt.
+func (s *Set) WarningsAbout(name EntityName) []string {
+	if e, isListed := s.lists.Entry(name); isListed {
+		return route.Warnings([]string{e.Route})
+	}
+	return s.Table.WarningsAbout(name)
+}
+
+// UsesHTTPRoutes is like [match.Table.UsesHTTPRoutes], but a path that is blocked or exempt for everyone counts too.
+func (s *Set) UsesHTTPRoutes() bool {
+	s.routesOnce.Do(func() {
+		s.usesRoutes = slices.ContainsFunc(s.lists.Routes(), route.SelectsPaths) || s.Table.UsesHTTPRoutes()
+	})
+	return s.usesRoutes
+}
+
+// CounterReader is like [match.Table.CounterReader], but also knows the keys of bans. It visits every ban if any has a
+// readable key.
+func (s *Set) CounterReader() *match.CounterReader {
+	r := s.Table.CounterReader()
+	if s.lists.HasReadableBans() {
+		for entry := range s.lists.All(BlockedEntity) {
+			r.LearnKey(entry.Client)
+		}
+	}
+	return r
 }
 
 // WithListTable returns a copy of the Set with another [lists.Entries.Table].

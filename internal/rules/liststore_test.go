@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,7 +65,7 @@ func TestLawBansMatchTheNetworkOfAStoresClient(t *testing.T) {
 func TestANetworkWithoutBansAllocatesNoMoreThanAKey(t *testing.T) {
 	name, body := ListEntry{IP: "2001:db8:1::7"}.Entity(BlockedEntity)
 	set, _ := new(Set).WithLenient(map[EntityName][]byte{name: body})
-	var m Matches
+	var m match.Matches
 	allocations := func(client string) float64 {
 		req := limit.Request{Key: "rl", Client: client}
 		return testing.AllocsPerRun(10, func() { set.Lists().Match(&req, time.Time{}, m.Buffers()) })

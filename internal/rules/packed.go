@@ -37,7 +37,7 @@ func packedProblem(name EntityName, body, stored []byte) string {
 	case !packed.MayRewriteRules(body):
 		return ""
 	}
-	_, problems := compileBody(name, stored, false)
+	_, problems := schema.ReadBody(name, stored, false)
 	if len(problems) == 0 {
 		return ""
 	}

@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"slices"
-
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
@@ -61,22 +59,4 @@ func ParseClientBody(id string, body []byte) (canonical []byte, err error) {
 // check whether the tier exists; [Set.With] does. The error is an *[Error].
 func ParseAccountBody(name string, body []byte) (canonical []byte, err error) {
 	return schema.CanonicalBody(EntityName{Kind: AccountEntity, Name: name}, body)
-}
-
-// Check rejects what Parse accepts only for compatibility with older files: patterns in the syntax of
-// other gateways, and entries for IP addresses that never apply. It checks the named entities, or all
-// entities if names is empty. The error is an *[Error].
-func (s *Set) Check(names ...EntityName) error {
-	var problems []Problem
-	for name, e := range s.entities() {
-		if len(names) == 0 || slices.Contains(names, name) {
-			for _, m := range e.foreignPatterns {
-				problems = append(problems, m.Problem)
-			}
-		}
-	}
-	if problems = append(problems, s.unusedProblems(names)...); len(problems) > 0 {
-		return schema.NewError(problems)
-	}
-	return nil
 }

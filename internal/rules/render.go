@@ -2,8 +2,6 @@ package rules
 
 import (
 	"encoding/json"
-	"iter"
-	"maps"
 
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
@@ -23,20 +21,12 @@ func (s *Set) LimitsJSON() []byte {
 			Blocked  []json.RawMessage          `json:"blocked,omitempty"`
 			Exempt   []json.RawMessage          `json:"exempt,omitempty"`
 		}{
-			bodies(maps.All(s.tiers.byName)), bodies(s.dir.accounts.all), bodies(s.dir.clients.all), bodies(maps.All(s.domains)),
-			bodies(maps.All(s.regions))[RegionList], s.lists.Bodies(BlockedEntity), s.lists.Bodies(ExemptEntity),
+			s.Bodies(TierEntity), s.Bodies(AccountEntity), s.Bodies(ClientEntity), s.Bodies(DomainEntity),
+			s.Bodies(RegionsEntity)[RegionList], s.lists.Bodies(BlockedEntity), s.lists.Bodies(ExemptEntity),
 		}
 		s.limitsJSON = schema.Encode(all)
 	})
 	return s.limitsJSON
-}
-
-func bodies(entities iter.Seq2[string, entity]) map[string]json.RawMessage {
-	all := map[string]json.RawMessage{}
-	for name, e := range entities {
-		all[name] = e.body()
-	}
-	return all
 }
 
 // TierJSON returns the body of GET /v1/limits/{tier}, {"rules":[…]}, or false if the tier does

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
@@ -15,7 +16,7 @@ import (
 func (f *findings) aliasedKeys() *search.Query {
 	var q search.Query
 	for _, alias := range f.aliases {
-		if c, ok := rules.ParseCounter(alias.Counter); ok {
+		if c, ok := match.ParseCounter(alias.Counter); ok {
 			q.Clients = append(q.Clients, c.Client)
 		}
 	}
@@ -98,7 +99,7 @@ func withAlias(rule *algorithm.Rule, alias *search.Alias) *algorithm.Rule {
 
 // countedName returns the name of the row's limit as its counter has it, even if the row shows a label.
 func (r *row) countedName() string {
-	c, _ := rules.ParseCounter(r.winner.Counter)
+	c, _ := match.ParseCounter(r.winner.Counter)
 	return c.Name
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -159,7 +160,7 @@ func (v *View) requestOf(set *rules.Set, subject status.Subject, req limit.Reque
 	}
 	v.reader(set).DefaultIP(&req)
 	if v.isHash(req.Key) { // the client's entry may have the plain key
-		named := set.CounterReader().Request(&rules.Counted{Values: counter.Values{Client: req.Key}})
+		named := set.CounterReader().Request(&match.Counted{Values: counter.Values{Client: req.Key}})
 		req.Key = named.Key
 		req.Secret = named.Secret
 	}
@@ -214,7 +215,7 @@ func keysOf(set *rules.Set, account string) (keys []status.Subject, count int) {
 	if account == "" {
 		return nil, 0
 	}
-	names := slices.Sorted(rules.KeysOfAccount(set, account))
+	names := slices.Sorted(set.KeysOfAccount(account))
 	for _, name := range names[:min(len(names), maxShownKeys)] {
 		keys = append(keys, status.Subject{Kind: status.KeySubject, Name: name})
 	}
@@ -224,7 +225,7 @@ func keysOf(set *rules.Set, account string) (keys []status.Subject, count int) {
 // ownDenials returns the denials that concern a customer. Those of an account include the denials of its keys.
 func ownDenials(set *rules.Set, found *status.Lookup, denied []status.Client) []status.Client {
 	isAccount := found.Subject.Kind == status.AccountSubject
-	var reader *rules.CounterReader
+	var reader *match.CounterReader
 	if isAccount && len(denied) > 0 {
 		reader = set.CounterReader()
 	}
@@ -236,7 +237,7 @@ func ownDenials(set *rules.Set, found *status.Lookup, denied []status.Client) []
 		case c.Subject.Kind == status.AccountSubject:
 			return c.Subject.Name != found.Account
 		case c.Subject.Kind == status.KeySubject && isAccount:
-			req := reader.Request(&rules.Counted{Values: counter.Values{Client: c.Subject.Name}})
+			req := reader.Request(&match.Counted{Values: counter.Values{Client: c.Subject.Name}})
 			return set.AccountOf(&req) != found.Account
 		case c.Subject.Name != "":
 			return isAccount || !slices.Contains(found.ListedAs, c.Subject.Name)

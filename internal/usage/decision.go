@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -73,11 +74,11 @@ func (v *View) nextRequest(set *rules.Set, client *clientState) (f forecast) {
 }
 
 // isOf reports whether this is the row of a limit of a request.
-func (r *row) isOf(w *rules.Winner) bool {
+func (r *row) isOf(w *match.Winner) bool {
 	return bytes.Equal(r.winner.Counter, w.Counter) && r.winner.Rule.FullName() == w.Rule.FullName()
 }
 
-func missingReason(w *rules.Winner) status.Reason {
+func missingReason(w *match.Winner) status.Reason {
 	text := fmt.Sprintf("The key has no account, so the rule %q denies its requests unless they name an account.", w.Rule.Name)
 	return status.Reason{Kind: status.ReasonMissing, Rule: w.Rule.Name, Text: text}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,7 +19,7 @@ func (v *View) resetDescriptors(ctx context.Context, domain string, descriptors 
 	var limits []tierLimit
 	for _, c := range counters {
 		if resettable(c.Rule) {
-			limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}})
+			limits = append(limits, tierLimit{Winner: match.Winner{Counter: c.Counter, Rule: c.Rule}})
 		}
 	}
 	rows, err := v.readRows(ctx, limits)

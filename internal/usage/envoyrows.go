@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 )
@@ -153,7 +154,7 @@ func (v *View) descriptorLimits(set *rules.Set, name string, pairs []descriptor.
 			domain: name, pairs: pairs, text: privacy.Clip(s.Client(pairs, v.cfg.Privacy.ShowDescriptor)),
 			isQuota: s.Entry.QuotaMode, isCertain: isCertain && i == 0,
 		}
-		limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}, envoy: envoy})
+		limits = append(limits, tierLimit{Winner: match.Winner{Counter: c.Counter, Rule: c.Rule}, envoy: envoy})
 	}
 	return limits
 }
@@ -184,7 +185,7 @@ func addDeniedLimit(limits []tierLimit, set *rules.Set, d *search.Denial) []tier
 	if rule == nil {
 		return limits
 	}
-	return append(limits, tierLimit{Winner: rules.Winner{Counter: d.Counter, Rule: rule}, envoy: envoy})
+	return append(limits, tierLimit{Winner: match.Winner{Counter: d.Counter, Rule: rule}, envoy: envoy})
 }
 
 // shownDescriptorRows drops repeated rows, the rows for which there is no evidence, and the unused counter of a monthly limit.

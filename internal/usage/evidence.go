@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -77,7 +78,7 @@ func omittedRules(set *rules.Set, client *clientState, isSearched bool) (all []s
 	for _, req.Tier = range tiers {
 		x, _ := explain.Request(set, &req) // no error: the request was matched
 		for _, c := range x.Rules {
-			needs := rules.Lacks(&c.Rule, &req)
+			needs := match.Lacks(&c.Rule, &req)
 			if needs != "" && !c.Unlimited && (!isSearched || !searchFinds(&req, c.By)) {
 				all = append(all, status.OmittedRule{Name: c.Name, Needs: needs, Shadow: c.Shadow})
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
@@ -157,7 +158,7 @@ func (x *export) scattered(entry *owner.Entry) (placement, bool) {
 		at.addKeyedHash(hash)
 	}
 	if len(at.names) == 0 && c.IsBlock {
-		at.names = []rules.Winner{at.Winner}
+		at.names = []match.Winner{at.Winner}
 	}
 	x.applyAlias(&at)
 	return at, len(at.names) > 0 && x.filter.MatchesRule(at.Tier, at.Name)
@@ -199,8 +200,8 @@ func (x *export) isListed(counter []byte) bool {
 	return listed
 }
 
-func (x *export) anyListed(names []rules.Winner) bool {
-	return slices.ContainsFunc(names, func(w rules.Winner) bool { return x.isListed(w.Counter) })
+func (x *export) anyListed(names []match.Winner) bool {
+	return slices.ContainsFunc(names, func(w match.Winner) bool { return x.isListed(w.Counter) })
 }
 
 // addRest adds the counters of the page that addScattered has not covered.

@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/limit"
@@ -51,7 +52,7 @@ func (m *rowMaker) identify(entry *owner.Entry, now time.Time) (placement, bool)
 		return m.place(&c, entry.Rule), true
 	}
 	// The name is only a hash, so the stored rule is all that tells of the descriptor.
-	c := rules.Counted{Winner: rules.Winner{Rule: entry.Rule, Counter: entry.Name}, Tier: status.EnvoyTier, Values: counter.Values{Client: hash}}
+	c := match.Counted{Winner: match.Winner{Rule: entry.Rule, Counter: entry.Name}, Tier: status.EnvoyTier, Values: counter.Values{Client: hash}}
 	if rule := m.envoyRules[entry.Rule.ID()]; rule != nil {
 		c.Rule = rule
 		c.Name = strings.TrimPrefix(rule.Tier, descriptor.TierPrefix) + "/" + rule.Name
@@ -140,7 +141,7 @@ func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter 
 
 // shownClient returns the client's name. While a cluster counts secret keys under both names, any plain name
 // may be a secret, so it is hashed too.
-func (m *rowMaker) shownClient(c *rules.Counted) string {
+func (m *rowMaker) shownClient(c *match.Counted) string {
 	cfg := &m.view.cfg
 	mayBeSecret := cfg.Namer != nil && cfg.Privacy.Names != rules.HashedNames && c.Tier != status.EnvoyTier
 	if !mayBeSecret || c.Client == "" || strings.HasPrefix(c.Client, rules.HashedPrefix) {

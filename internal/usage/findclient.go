@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -103,8 +104,8 @@ func (v *View) searchNames(ctx context.Context, set *rules.Set, req limit.Reques
 
 // readClient reads the limits of req on all routes, and those of the other tiers that its client has used.
 func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request, include scope) (*clientState, error) {
-	match := oncePerTier(req, v.matchAllRoutes)
-	if _, err := match(set, &req); err != nil {
+	find := oncePerTier(req, v.matchAllRoutes)
+	if _, err := find(set, &req); err != nil {
 		return nil, err
 	}
 	state := &clientState{req: req, plan: planOf(set, &req), listing: set.Lists().Listing(&req, v.cfg.Now())}
@@ -117,7 +118,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	counters := include.found.bounded(v.countersOf(set, &req, include.found))
 	var found limitSet
 	state.hasCounters = len(counters) > 0
-	state.lastTiers = found.addCounters(set, req, counters, match)
+	state.lastTiers = found.addCounters(set, req, counters, find)
 	state.req = inFirstTier(req, state.lastTiers)
 	found.add(codeLimits(set, counters), "")
 	hidesShadows := !include.shadows && req.Limit == nil // a request may name a dry run
@@ -183,12 +184,12 @@ func (s *clientState) evidence() evidence {
 }
 
 // matchAllRoutes validates req and finds its limits on all routes.
-func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+func (v *View) matchAllRoutes(set *rules.Set, req *limit.Request) ([]match.Winner, error) {
 	return v.matchWith(set.MatchAll, req)
 }
 
 // matchWith validates req and finds its limits with a method of a Set.
-func (v *View) matchWith(match func(*limit.Request, *rules.Matches) error, req *limit.Request) ([]rules.Winner, error) {
+func (v *View) matchWith(find func(*limit.Request, *match.Matches) error, req *limit.Request) ([]match.Winner, error) {
 	if err := cmp.Or(v.cfg.Failed(), requests.ValidateQuery(req)); err != nil {
 		return nil, err
 	}
@@ -196,7 +197,7 @@ func (v *View) matchWith(match func(*limit.Request, *rules.Matches) error, req *
 		return nil, err
 	}
 	m := v.cfg.NewMatches()
-	err := match(req, &m)
+	err := find(req, &m)
 	return m.Winners, err
 }
 

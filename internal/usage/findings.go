@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -43,7 +44,7 @@ type findings struct {
 
 // A foundCounter is a counter that exists. Its Rule is nil.
 type foundCounter struct {
-	rules.Counted
+	match.Counted
 	last *algorithm.Rule // the rule that last applied, without any raise; only its Spec is reliable
 	used bool
 
@@ -68,7 +69,7 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	f.missed = err
 	f.aliases.Add(result.Aliases)
 	for _, found := range result.Counters {
-		if c, ok := rules.ParseCounter(found.Name); ok {
+		if c, ok := match.ParseCounter(found.Name); ok {
 			f.counters = append(f.counters, foundCounter{Counted: c, last: withoutRaise(found.Rule), used: found.Used})
 		}
 	}
@@ -184,7 +185,7 @@ func (v *View) withDeniedValues(ctx context.Context, set *rules.Set, names []lim
 	names = slices.Clone(names)
 	var q search.Query
 	for _, d := range f.denials {
-		c, ok := rules.ParseCounter(d.Counter)
+		c, ok := match.ParseCounter(d.Counter)
 		isOver := v.cfg.Now().Sub(time.Unix(0, d.Until)) > denialGrace
 		if !ok || c.Client != "" || c.Account == "" && isOver {
 			continue
@@ -201,7 +202,7 @@ func (v *View) withDeniedValues(ctx context.Context, set *rules.Set, names []lim
 
 // completeFrom gives req the values of a counter that it lacks, and reports whether it has done so. Of an account's
 // counter, it takes only the account, so that the account's counters for other models remain visible.
-func completeFrom(set *rules.Set, req *limit.Request, c *rules.Counted) bool {
+func completeFrom(set *rules.Set, req *limit.Request, c *match.Counted) bool {
 	if c.Account != "" {
 		if set.AccountOf(req) != "" {
 			return false
@@ -267,7 +268,7 @@ func (f *findings) resetError() error {
 func (c *foundCounter) isInCode() bool { return c.Tier == limit.CallerTier }
 
 // codeLimits returns the limits in code among the counters, with the numbers that last applied.
-func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner) {
+func codeLimits(set *rules.Set, counters []foundCounter) (limits []match.Winner) {
 	for _, c := range counters {
 		if !c.isInCode() || c.IsBackstop() {
 			continue
@@ -280,8 +281,8 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []rules.Winner)
 		rule.Name = c.Name
 		rule.Shadow = c.Counter.IsDryRun()
 		rule = set.Raises().OfCounter(c.Counter, rule)
-		limits = append(limits, rules.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
+		limits = append(limits, match.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}
-	slices.SortStableFunc(limits, func(a, b rules.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
+	slices.SortStableFunc(limits, func(a, b match.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })
 	return limits
 }

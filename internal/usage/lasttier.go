@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -18,7 +19,7 @@ const maxTierEvidence = 20
 
 // lastTiers returns the tiers that the customer's latest requests can have named. The default tier comes first. The
 // result is empty if the request or the rules give a tier, or if the counters do not tell.
-func lastTiers(set *rules.Set, req limit.Request, counters []foundCounter, match matchFunc) []string {
+func lastTiers(set *rules.Set, req limit.Request, counters []foundCounter, find matchFunc) []string {
 	customer := planOf(set, &req)
 	if req.Tier != "" || customer.hasTier(req.Key == "") {
 		return nil
@@ -27,7 +28,7 @@ func lastTiers(set *rules.Set, req limit.Request, counters []foundCounter, match
 	byAll := slices.Clone(all)
 	byShared := slices.Clone(all)
 	for _, c := range tierEvidence(counters) {
-		fitting, isShared := c.fittingTiers(set, req, match)
+		fitting, isShared := c.fittingTiers(set, req, find)
 		if isShared && len(fitting) == 0 { // the rules have changed since the last request
 			return nil
 		}
@@ -70,13 +71,13 @@ func tierEvidence(counters []foundCounter) []foundCounter {
 
 // fittingTiers returns the tiers that charge the counter. If they do so under different limits, isShared is true, and
 // the result has only the tiers with the limit that last applied.
-func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match matchFunc) (fitting []string, isShared bool) {
+func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, find matchFunc) (fitting []string, isShared bool) {
 	var charging, applied []string
 	var first *algorithm.Rule
 	last := set.Raises().OfCounter(c.Counter, c.last)
 	for _, req.Tier = range allTiers(set) {
-		winners := c.winners(set, req, match)
-		i := slices.IndexFunc(winners, func(w rules.Winner) bool { return bytes.Equal(w.Counter, c.Counter) })
+		winners := c.winners(set, req, find)
+		i := slices.IndexFunc(winners, func(w match.Winner) bool { return bytes.Equal(w.Counter, c.Counter) })
 		if i < 0 {
 			continue
 		}
@@ -86,7 +87,7 @@ func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match mat
 		}
 		isShared = isShared || !sameNumbers(rule, first)
 		charging = append(charging, req.Tier)
-		if slices.ContainsFunc(winners, func(w rules.Winner) bool { return sameNumbers(w.Rule, last) }) {
+		if slices.ContainsFunc(winners, func(w match.Winner) bool { return sameNumbers(w.Rule, last) }) {
 			applied = append(applied, req.Tier)
 		}
 	}
@@ -97,9 +98,9 @@ func (c *foundCounter) fittingTiers(set *rules.Set, req limit.Request, match mat
 }
 
 // winners returns the limit that charges the counter for the customer of req, under each of its names.
-func (c *foundCounter) winners(set *rules.Set, req limit.Request, match matchFunc) []rules.Winner {
+func (c *foundCounter) winners(set *rules.Set, req limit.Request, find matchFunc) []match.Winner {
 	for _, variant := range c.requestsOf(req) {
-		winners, err := match(set, &variant)
+		winners, err := find(set, &variant)
 		if err != nil { // a route's pattern need not be a valid route
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -77,7 +78,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	v.addActions(&found, set, client.rows)
 	v.addRaisesForEveryone(&found)
 	found.Known = client.hasCounters || isKnown(&found, &client.plan)
-	if _, isAccount := rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
+	if _, isAccount := set.DescribeCustomer(rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
 		found.Also = []status.Subject{{Kind: status.AccountSubject, Name: req.Key}}
 	}
 	return found, nil
@@ -102,7 +103,7 @@ func hasUsage(found *status.Lookup) bool {
 func addTerms(found *status.Lookup, p *plan) {
 	found.BillingDay = p.client.BillingDay
 	found.AccountBillingDay = p.account.BillingDay
-	add := func(of status.Subject, customer *rules.Customer) {
+	add := func(of status.Subject, customer *match.Description) {
 		for _, o := range customer.Overrides() {
 			found.Overrides = append(found.Overrides, status.Override{Of: of, Rule: o.Rule, Limit: o.Limit, Text: o.Text, Until: o.Until})
 		}
@@ -208,7 +209,7 @@ func patternsOf(set *rules.Set, req *limit.Request) routePatterns {
 }
 
 // of returns the pattern of the winner's rule.
-func (p routePatterns) of(w *rules.Winner) string {
+func (p routePatterns) of(w *match.Winner) string {
 	of := rules.EntityName{Kind: rules.TierEntity, Name: w.Rule.Tier}
 	if w.Rule.Tier == "" {
 		of = rules.EntityName{Kind: rules.ClientEntity, Name: p.client}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -31,7 +32,7 @@ func TestUsedCountersCauseNoFurtherMatches(t *testing.T) {
 	matches := 0
 	w.changeView(func(cfg *usage.Config) {
 		newMatches := cfg.NewMatches
-		cfg.NewMatches = func() rules.Matches {
+		cfg.NewMatches = func() match.Matches {
 			matches++
 			return newMatches()
 		}

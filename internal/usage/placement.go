@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,17 +16,17 @@ import (
 // concurrent use.
 type placer struct {
 	set     *rules.Set
-	reader  *rules.CounterReader
-	matches rules.Matches
+	reader  *match.CounterReader
+	matches match.Matches
 }
 
 func newPlacer(set *rules.Set) *placer { return &placer{set: set, reader: set.CounterReader()} }
 
 // A placement is a counter's place in its customer's plan.
 type placement struct {
-	rules.Counted
+	match.Counted
 	// names has the limit under each name that a check charges, if there are several. The current name comes first.
-	names       []rules.Winner
+	names       []match.Winner
 	account     string // of the counter, or else of its key
 	ofStore     bool   // Client is the client that a store has named
 	inactive    bool   // see row
@@ -46,7 +47,7 @@ func (p *placer) isFormerName(counter []byte) bool {
 }
 
 // place matches the request that a counter's name describes. The counter was last charged under the rule stored.
-func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
+func (p *placer) place(c *match.Counted, stored *algorithm.Rule) placement {
 	at := placement{Counted: *c, account: c.Account, planUnknown: c.Ambiguous}
 	if c.IsBackstop() || c.Tier == limit.CallerTier {
 		return at
@@ -87,7 +88,7 @@ func (p *placer) place(c *rules.Counted, stored *algorithm.Rule) placement {
 }
 
 // requestOf returns a request of the customer whose counter this is.
-func (p *placer) requestOf(c *rules.Counted) limit.Request {
+func (p *placer) requestOf(c *match.Counted) limit.Request {
 	req := p.reader.Request(c)
 	isPlain := c.Client != "" && !strings.HasPrefix(c.Client, rules.HashedPrefix)
 	if isPlain && p.set.Names() == rules.BothNames {
@@ -101,11 +102,11 @@ func (p *placer) requestOf(c *rules.Counted) limit.Request {
 
 // namesOfLimit returns the winners of the limit that charges c. The result is empty if req gets no such limit on any
 // route, and ok is false if that is not certain.
-func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rules.Winner, ok bool) {
+func (p *placer) namesOfLimit(req limit.Request, c *match.Counted) (names []match.Winner, ok bool) {
 	ok = c.Others[counter.ByRoute] == "" // a route in its canonical form need not lead to the same counter again
 	for _, variant := range routeVariants(req, c.Others) {
-		for _, match := range []func(*limit.Request, *rules.Matches) error{p.set.Match, p.set.MatchAll} {
-			if match(&variant, &p.matches) != nil {
+		for _, find := range []func(*limit.Request, *match.Matches) error{p.set.Match, p.set.MatchAll} {
+			if find(&variant, &p.matches) != nil {
 				return nil, false
 			}
 			names = sameLimit(p.matches.Winners, c.Counter)
@@ -119,8 +120,8 @@ func (p *placer) namesOfLimit(req limit.Request, c *rules.Counted) (names []rule
 
 // namesInLastTier is namesOfLimit for a customer whose gateway may name any tier. Several tiers may charge a former
 // name, so it chooses the tier whose limit is closest to that of the last charge, and reports whether it had to.
-func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *algorithm.Rule) (best []rules.Winner, guessed bool) {
-	distance := func(names []rules.Winner) int64 {
+func (p *placer) namesInLastTier(req limit.Request, c *match.Counted, stored *algorithm.Rule) (best []match.Winner, guessed bool) {
+	distance := func(names []match.Winner) int64 {
 		return max(names[0].Rule.Limit-stored.Limit, stored.Limit-names[0].Rule.Limit)
 	}
 	for _, names := range p.namesInEachTier(req, *c) {
@@ -128,16 +129,16 @@ func (p *placer) namesInLastTier(req limit.Request, c *rules.Counted, stored *al
 			best = names
 		}
 	}
-	differs := func(names []rules.Winner) bool { return names[0].Rule.Tier != best[0].Rule.Tier }
+	differs := func(names []match.Winner) bool { return names[0].Rule.Tier != best[0].Rule.Tier }
 	for _, w := range best {
-		named := rules.Counted{Winner: w, Values: counter.Values{Others: c.Others}}
+		named := match.Counted{Winner: w, Values: counter.Values{Others: c.Others}}
 		guessed = guessed || slices.ContainsFunc(p.namesInEachTier(req, named), differs)
 	}
-	return best, guessed && c.Sharing() == rules.NotShared
+	return best, guessed && c.Sharing() == match.NotShared
 }
 
 // namesInEachTier returns the result of namesOfLimit for each tier that charges c.
-func (p *placer) namesInEachTier(req limit.Request, c rules.Counted) (all [][]rules.Winner) {
+func (p *placer) namesInEachTier(req limit.Request, c match.Counted) (all [][]match.Winner) {
 	for _, req.Tier = range p.set.Tiers() {
 		names, _ := p.namesOfLimit(req, &c)
 		if names != nil {
@@ -148,9 +149,9 @@ func (p *placer) namesInEachTier(req limit.Request, c rules.Counted) (all [][]ru
 }
 
 // namesOutsidePlan is namesOfLimit for a limit that the customer's plan does not have. The result is never empty.
-func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []rules.Winner) {
+func (p *placer) namesOutsidePlan(req limit.Request, c *match.Counted) (names []match.Winner) {
 	if !p.hasSeveralNames() {
-		return []rules.Winner{c.Winner}
+		return []match.Winner{c.Winner}
 	}
 	req.Tier = c.Rule.Tier
 	names, _ = p.namesOfLimit(req, c)
@@ -168,9 +169,9 @@ func (p *placer) namesOutsidePlan(req limit.Request, c *rules.Counted) (names []
 
 // firstInPlan returns the names of the limit of req that charges one of the counters, or nil. A former name can belong
 // to both the old plan and the new plan, and has all the usage of the old plan then.
-func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others map[string]string) []rules.Winner {
+func (p *placer) firstInPlan(req limit.Request, counters []match.Winner, others map[string]string) []match.Winner {
 	for _, w := range counters[1:] {
-		names, _ := p.namesOfLimit(req, &rules.Counted{Winner: w, Values: counter.Values{Others: others}})
+		names, _ := p.namesOfLimit(req, &match.Counted{Winner: w, Values: counter.Values{Others: others}})
 		if names != nil {
 			return names
 		}
@@ -179,8 +180,8 @@ func (p *placer) firstInPlan(req limit.Request, counters []rules.Winner, others 
 }
 
 // sameLimit returns copies of the winners that have the same rule as the winner with the given counter.
-func sameLimit(winners []rules.Winner, name counter.Name) (names []rules.Winner) {
-	i := slices.IndexFunc(winners, func(w rules.Winner) bool { return w.Counter.Same(name) })
+func sameLimit(winners []match.Winner, name counter.Name) (names []match.Winner) {
+	i := slices.IndexFunc(winners, func(w match.Winner) bool { return w.Counter.Same(name) })
 	if i < 0 {
 		return nil
 	}

@@ -4,22 +4,23 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // A plan is what the rules say about a customer. If they give it no tier, a gateway may name one with each request.
 type plan struct {
-	client     rules.Customer // the zero Customer if the key has no entry
-	account    rules.Customer // it has at least a Name if there is an account
-	hasAccount bool           // the account has an entry
+	client     match.Description // the zero Customer if the key has no entry
+	account    match.Description // it has at least a Name if there is an account
+	hasAccount bool              // the account has an entry
 }
 
 func planOf(set *rules.Set, req *limit.Request) (p plan) {
 	if req.Key != "" {
-		p.client, _ = rules.CustomerOf(set, rules.EntityName{Kind: rules.ClientEntity, Name: rules.ClientEntryOf(set, req)})
+		p.client, _ = set.DescribeCustomer(rules.EntityName{Kind: rules.ClientEntity, Name: set.ClientEntryOf(req)})
 	}
 	if name := set.AccountOf(req); name != "" {
-		p.account, p.hasAccount = rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: name})
+		p.account, p.hasAccount = set.DescribeCustomer(rules.EntityName{Kind: rules.AccountEntity, Name: name})
 		p.account.Name = name
 	}
 	return p

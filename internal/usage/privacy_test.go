@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
@@ -17,7 +18,7 @@ import (
 
 // counterOf returns the name of a request's first counter, with its key as it is.
 func (w *world) counterOf(req limit.Request) []byte {
-	var m rules.Matches
+	var m match.Matches
 	w.must(w.set.Match(&req, &m))
 	return m.Winners[0].Counter
 }

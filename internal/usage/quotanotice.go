@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -24,7 +25,7 @@ type quotaNotice struct {
 	tier, rule string // empty if they are not known
 	account    string
 	// names has the limit's counters, if checks charge it under former names too.
-	names []rules.Winner
+	names []match.Winner
 }
 
 // noticeOf returns false for a counter that is no customer's quota, such as a dry run, a block, a per-IP backstop or
@@ -67,7 +68,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 	}
 	at := l.placer.place(&c, n.Rule)
 	n.account = at.account
-	n.names = slices.DeleteFunc(at.names, func(w rules.Winner) bool { return l.view.isSecondName(w.Counter) })
+	n.names = slices.DeleteFunc(at.names, func(w match.Winner) bool { return l.view.isSecondName(w.Counter) })
 	if !n.name.IsShared() && len(n.names) < 2 {
 		return
 	}
@@ -103,7 +104,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 // isOutrun reports whether the limit has a fuller counter under another name. The fullest counter decides, so only its
 // events are true. Among equals, the first has the events.
 func (v *View) isOutrun(ctx context.Context, n *quotaNotice) bool {
-	own := slices.IndexFunc(n.names, func(w rules.Winner) bool { return w.Counter.Same(n.Counter) })
+	own := slices.IndexFunc(n.names, func(w match.Winner) bool { return w.Counter.Same(n.Counter) })
 	if own < 0 || len(n.names) < 2 {
 		return false
 	}

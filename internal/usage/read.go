@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -74,7 +74,7 @@ func (v *View) readOverdrafts(ctx context.Context, rows []row) error {
 
 // peekCall returns a call that only looks at the counter. No lease answers a peek, and the deny cache
 // answers only for a block.
-func (v *View) peekCall(w *rules.Winner) owner.Call {
+func (v *View) peekCall(w *match.Winner) owner.Call {
 	call := owner.Call{Charge: algorithm.Charge{Counter: w.Counter, Rule: w.Rule, Mode: algorithm.Peek, Cost: unitsPerRequest(w), Window: w.Rule.Length}}
 	v.useRegionShare(&call)
 	if call.Rule.IsPart() {

@@ -9,17 +9,18 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // countersOf returns the counters of the rows, those of their CORS preflights, and the blocks of both.
 func countersOf(rows []row) (counters []algorithm.Charge) {
-	var winners, preflights []rules.Winner
+	var winners, preflights []match.Winner
 	for _, r := range rows {
 		winners = append(winners, r.winner)
 		if r.mayCountPreflightsSeparately() {
 			name := r.winner.Counter.AppendPreflight(nil)
-			preflights = append(preflights, rules.Winner{Counter: name, Rule: rules.PreflightRule(r.winner.Rule)})
+			preflights = append(preflights, match.Winner{Counter: name, Rule: match.PreflightRule(r.winner.Rule)})
 		}
 	}
 	winners = append(winners, preflights...)
@@ -39,7 +40,7 @@ func countersOf(rows []row) (counters []algorithm.Charge) {
 // If a reset left that counter full, the customer's browser could still not send requests.
 func (r *row) mayCountPreflightsSeparately() bool {
 	rule := r.winner.Rule
-	return r.envoy == nil && !rule.Quiet && !rule.PerAddress && r.winner.Sharing() == rules.NotShared
+	return r.envoy == nil && !rule.Quiet && !rule.PerAddress && r.winner.Sharing() == match.NotShared
 }
 
 // Reset empties the counters of the client that req describes, under all its names: those of req.Route, or

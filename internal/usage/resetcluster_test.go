@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
@@ -107,7 +108,7 @@ tiers:
 func TestAResetForAnotherRegionStaysInTheCluster(t *testing.T) {
 	w := newWorld(t, rules.PlainNames, "tiers: {default: [{name: r, scope: global, algorithm: fixed_window, limit: 20, window: day}]}")
 	cluster := w.joinCluster()
-	var m rules.Matches
+	var m match.Matches
 	w.must(w.set.Match(&limit.Request{Key: "alice"}, &m))
 	w.must(w.ResetForRegion(t.Context(), "us", []algorithm.Charge{{Counter: m.Winners[0].Counter, Rule: m.Winners[0].Rule}}))
 	expect(t, "the steps", cluster.steps, "empty default/r of 10", "empty default/r receipt of 10", "forget 1", "count, failed: false")

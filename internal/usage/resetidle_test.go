@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestWhichIdleCountersAResetEmpties(t *testing.T) {
 	inTier := func(tier, counter string, used int64) row {
-		return row{winner: rules.Winner{Rule: &algorithm.Rule{}, Counter: []byte(counter)}, LimitUsage: limit.LimitUsage{Tier: tier, Used: used}}
+		return row{winner: match.Winner{Rule: &algorithm.Rule{}, Counter: []byte(counter)}, LimitUsage: limit.LimitUsage{Tier: tier, Used: used}}
 	}
 	countersIn := func(rows []row) (names []string) {
 		for _, r := range rows {

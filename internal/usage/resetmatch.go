@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
@@ -78,7 +79,7 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 		x, _ := explain.Request(set, &account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
 			isAccountRule := slices.Contains(c.By, counter.ByAccount) && !slices.Contains(c.By, counter.ByClient)
-			if isAccountRule && !c.Unlimited && rules.Lacks(&c.Rule, &account) != "" {
+			if isAccountRule && !c.Unlimited && match.Lacks(&c.Rule, &account) != "" {
 				names = append(names, c.Name)
 			}
 		}
@@ -155,9 +156,9 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 	var namedTiers []string
 	matches := make([]matchFunc, len(names))
 	for i, req := range names {
-		match := oncePerTier(req, v.matchCounters)
-		matches[i] = match
-		if _, err := match(set, &req); err != nil {
+		find := oncePerTier(req, v.matchCounters)
+		matches[i] = find
+		if _, err := find(set, &req); err != nil {
 			return nil, err
 		}
 		if err := v.checkNamer(&req); err != nil {
@@ -166,14 +167,14 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		counters := v.countersOf(set, &req, f)
 		var tiers []string
 		if searches {
-			tiers = lastTiers(set, req, counters, match)
+			tiers = lastTiers(set, req, counters, find)
 		}
 		if len(tiers) > 0 {
 			namedTiers = append(namedTiers, tiers[0])
 		}
-		found.addTier(set, inFirstTier(req, tiers), counters, "", match)
+		found.addTier(set, inFirstTier(req, tiers), counters, "", find)
 		if req.Tier == "" && req.Route == "" {
-			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w rules.Winner) bool { return !resettable(w.Rule) }), "")
+			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w match.Winner) bool { return !resettable(w.Rule) }), "")
 		}
 	}
 	for i, req := range names {
@@ -193,19 +194,19 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 }
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
-func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]match.Winner, error) {
 	if err := requests.ValidateQuery(req); err != nil {
 		return nil, err
 	}
-	match := set.Match
+	find := set.Match
 	if req.Route == "" {
-		match = set.MatchAll
+		find = set.MatchAll
 	}
 	m := v.cfg.NewMatches()
-	if err := match(req, &m); err != nil {
+	if err := find(req, &m); err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
+	return slices.DeleteFunc(m.Winners, func(w match.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
 }
 
 // resettable reports whether a rule's counters have charges. A concurrency limit has only holds, which
@@ -239,7 +240,7 @@ func onlyRule(rows []row, rule string) ([]row, error) {
 func withoutShared(rows []row, hasRoute bool) []row {
 	shared := map[string]bool{}
 	for _, r := range rows {
-		if s := r.winner.Sharing(); s == rules.SharedByEveryone || s == rules.SharedByRoute && !hasRoute {
+		if s := r.winner.Sharing(); s == match.SharedByEveryone || s == match.SharedByRoute && !hasRoute {
 			shared[r.winner.Rule.FullName()] = true
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -15,7 +15,7 @@ import (
 // A row is one limit of a customer, with the figures that the owners report.
 type row struct {
 	limit.LimitUsage
-	winner     rules.Winner // under the client's first name
+	winner     match.Winner // under the client's first name
 	retryAt    time.Time    // when a used-up limit allows a request again; zero if that is unknown
 	unanswered bool         // an owner did not answer, so the figures mean nothing
 	// overUnknown means that the counter is full, and that its owner did not say how far it is above the limit.
@@ -29,7 +29,7 @@ type row struct {
 	envoy     *envoyLimit // nil unless the counter is that of a descriptor
 }
 
-func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
+func newRow(w match.Winner, v *limit.Verdict, now time.Time) row {
 	capacity := algorithm.RuleOf(v.Rule).Capacity() // of this region's share, if the limit is global
 	r := row{winner: w, unanswered: !isFromOwner(v), LimitUsage: limit.LimitUsage{
 		Rule:      w.Rule.Name,
@@ -37,7 +37,7 @@ func newRow(w rules.Winner, v *limit.Verdict, now time.Time) row {
 		Used:      max(0, capacity-v.Remaining), // with borrowed units, more than the share may remain
 		Remaining: v.Remaining,
 		ResetAt:   reportedTime(time.Unix(0, algorithm.ResetAt(v, now.UnixNano()))),
-		Shared:    w.Sharing() != rules.NotShared,
+		Shared:    w.Sharing() != match.NotShared,
 	}}
 	r.InUse = min(v.InUse, r.Used)
 	if end, ok := w.Rule.WindowEnd(now); ok && v.ResetAfter == 0 {

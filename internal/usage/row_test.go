@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -75,7 +75,7 @@ func TestWhichVerdictsAreAnswers(t *testing.T) {
 		limit.SourceFallback:  {false, false},
 	} {
 		v := limit.Verdict{Rule: rule.Public(), Source: source}
-		r := newRow(rules.Winner{Rule: rule}, &v, now)
+		r := newRow(match.Winner{Rule: rule}, &v, now)
 		_, isProbed := overdraftProbes{}.callFor(&r)
 		if r.isUsed() != want.counter || r.denies() != want.counter || isProbed != want.counter {
 			t.Errorf("%v for a full counter: got %+v", source, r)
@@ -96,7 +96,7 @@ func TestChargesThatFillALimitOutweighItsHolds(t *testing.T) {
 }
 
 func TestAnUnansweredRowMayHaveUsageButDeniesNothing(t *testing.T) {
-	backstop := row{winner: rules.Winner{Rule: &algorithm.Rule{Quiet: true}}, unanswered: true}
+	backstop := row{winner: match.Winner{Rule: &algorithm.Rule{Quiet: true}}, unanswered: true}
 	if !backstop.needsReset() || len(onePerLimit([]row{backstop})) != 0 {
 		t.Error("an unanswered backstop must be reset, and must not be shown")
 	}
@@ -108,7 +108,7 @@ func TestOnlyFullCountersOfOneRegionAreProbed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, figures := range []limit.LimitUsage{{Limit: 5, Used: 5, Regional: true}, {Limit: 5, Used: 4}} {
-		if _, isProbed := (overdraftProbes{}).callFor(&row{winner: rules.Winner{Rule: rule}, LimitUsage: figures}); isProbed {
+		if _, isProbed := (overdraftProbes{}).callFor(&row{winner: match.Winner{Rule: rule}, LimitUsage: figures}); isProbed {
 			t.Errorf("%+v is probed", figures)
 		}
 	}

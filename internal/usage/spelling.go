@@ -9,6 +9,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -158,11 +159,11 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 // addKeyedHash gives a placement the counters under its client's keyed hash, and shows the client by that hash.
 func (at *placement) addKeyedHash(hash string) {
 	if len(at.names) == 0 {
-		at.names = []rules.Winner{at.Winner}
+		at.names = []match.Winner{at.Winner}
 	}
 	for _, w := range at.names {
 		w.Counter = w.Counter.WithKey(hash)
-		if !slices.ContainsFunc(at.names, func(has rules.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
+		if !slices.ContainsFunc(at.names, func(has match.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
 			at.names = append(at.names, w)
 		}
 	}

@@ -3,7 +3,7 @@ package usage
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 )
 
@@ -27,7 +27,7 @@ func (r *row) showTimerAsBlock() {
 }
 
 // unitsPerRequest returns what one request costs under a limit; see [counter.UnitsPerRequest].
-func unitsPerRequest(w *rules.Winner) int64 {
+func unitsPerRequest(w *match.Winner) int64 {
 	return w.Counter.UnitsPerRequest(&w.Rule.Spec)
 }
 
@@ -59,8 +59,8 @@ func withoutSecondCounts(all []row) []row {
 }
 
 func (r *row) hasKeyAndNameOf(other *row) bool {
-	a, _ := rules.ParseCounter(r.winner.Counter)
-	b, _ := rules.ParseCounter(other.winner.Counter)
+	a, _ := match.ParseCounter(r.winner.Counter)
+	b, _ := match.ParseCounter(other.winner.Counter)
 	return a.Client == b.Client && a.Name == b.Name
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -16,7 +17,7 @@ import (
 
 // A tierLimit is a limit that a client may have used.
 type tierLimit struct {
-	rules.Winner
+	match.Winner
 	tier  string      // the tier that a request must name to get the limit; empty if the request gets it as it is
 	envoy *envoyLimit // nil unless the counter is that of a descriptor
 }
@@ -27,7 +28,7 @@ type limitSet struct {
 	seen   map[[2]string]bool
 }
 
-func (s *limitSet) add(winners []rules.Winner, tier string) {
+func (s *limitSet) add(winners []match.Winner, tier string) {
 	if s.seen == nil {
 		s.seen = make(map[[2]string]bool, len(winners))
 		s.limits = make([]tierLimit, 0, len(winners))
@@ -42,20 +43,20 @@ func (s *limitSet) add(winners []rules.Winner, tier string) {
 }
 
 // matchFunc finds the limits of a request.
-type matchFunc func(*rules.Set, *limit.Request) ([]rules.Winner, error)
+type matchFunc func(*rules.Set, *limit.Request) ([]match.Winner, error)
 
 // oncePerTier returns match with a memory of the limits of req in each tier. It may be called only with the same Set, and
 // with requests that differ from req in the tier, the route, the address or the attributes. Do not change its results.
-func oncePerTier(req limit.Request, match matchFunc) matchFunc {
-	byTier := map[string][]rules.Winner{}
-	return func(set *rules.Set, asked *limit.Request) ([]rules.Winner, error) {
+func oncePerTier(req limit.Request, find matchFunc) matchFunc {
+	byTier := map[string][]match.Winner{}
+	return func(set *rules.Set, asked *limit.Request) ([]match.Winner, error) {
 		if asked.Route != req.Route || asked.IP != req.IP || !maps.Equal(asked.Attributes, req.Attributes) {
-			return match(set, asked)
+			return find(set, asked)
 		}
 		if winners, known := byTier[asked.Tier]; known {
 			return winners, nil
 		}
-		winners, err := match(set, asked)
+		winners, err := find(set, asked)
 		if err == nil {
 			byTier[asked.Tier] = winners
 		}
@@ -64,34 +65,34 @@ func oncePerTier(req limit.Request, match matchFunc) matchFunc {
 }
 
 // addTier adds the limits of req, and those that charge the counters if req had their values.
-func (s *limitSet) addTier(set *rules.Set, req limit.Request, counters []foundCounter, tier string, match matchFunc) {
-	winners, err := match(set, &req)
+func (s *limitSet) addTier(set *rules.Set, req limit.Request, counters []foundCounter, tier string, find matchFunc) {
+	winners, err := find(set, &req)
 	if err != nil { // a check would be refused too, so there are no counters
 		return
 	}
 	s.add(winners, tier)
 	for _, c := range counters {
 		if c.needsValues() {
-			s.add(c.winners(set, req, match), tier)
+			s.add(c.winners(set, req, find), tier)
 		}
 	}
 }
 
 // addOtherTiers adds the limits that req would get by naming a tier, unless it has a tier or its own limit.
-func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, counters []foundCounter, match matchFunc) {
+func (s *limitSet) addOtherTiers(set *rules.Set, req limit.Request, counters []foundCounter, find matchFunc) {
 	if req.Tier != "" || req.Limit != nil {
 		return
 	}
 	for _, req.Tier = range allTiers(set) {
-		s.addTier(set, req, counters, cmp.Or(req.Tier, rules.DefaultTier), match)
+		s.addTier(set, req, counters, cmp.Or(req.Tier, rules.DefaultTier), find)
 	}
 }
 
 // addCounters adds the limits of req in all tiers. Its own tier is the first of the result, which is that of [lastTiers].
-func (s *limitSet) addCounters(set *rules.Set, req limit.Request, counters []foundCounter, match matchFunc) []string {
-	tiers := lastTiers(set, req, counters, match)
-	s.addTier(set, inFirstTier(req, tiers), counters, "", match)
-	s.addOtherTiers(set, req, counters, match)
+func (s *limitSet) addCounters(set *rules.Set, req limit.Request, counters []foundCounter, find matchFunc) []string {
+	tiers := lastTiers(set, req, counters, find)
+	s.addTier(set, inFirstTier(req, tiers), counters, "", find)
+	s.addOtherTiers(set, req, counters, find)
 	if len(tiers) > 0 {
 		s.dropSuperseded()
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
@@ -155,7 +156,7 @@ func (b *billing) hasFormerTotal(entry *owner.Entry) bool {
 // placementOfRemoved describes a counter by its name alone. A plan that is withdrawn still has to be billed. The
 // result has no Rule if the counter is not that of a rule.
 func placementOfRemoved(entry *owner.Entry) placement {
-	c, ok := rules.ParseCounter(entry.Name)
+	c, ok := match.ParseCounter(entry.Name)
 	if !ok || c.IsBlock {
 		return placement{}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -33,7 +34,7 @@ func needsEvidence(set *rules.Set, filter *status.CounterFilter) bool {
 
 // accountsForRule reports whether a counter shows that the filter's rule exists.
 func accountsForRule(filter *status.CounterFilter, entry *owner.Entry) bool {
-	c, ok := rules.ParseCounter(entry.Name)
+	c, ok := match.ParseCounter(entry.Name)
 	return ok && c.Name == filter.Rule && (filter.Tier == "" || filter.Tier == limit.CallerTier && c.Tier == limit.CallerTier)
 }
 

@@ -99,7 +99,7 @@ func (w *world) configure(file string) {
 		if w.set == nil {
 			break
 		}
-		if list, changed := w.set.FormerCountersAfter(name, next, w.now); changed {
+		if list, changed := w.set.FormerCountersAfter(name, &next.Table, w.now); changed {
 			w.former[name] = list
 		}
 	}

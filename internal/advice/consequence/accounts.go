@@ -37,7 +37,7 @@ func (c *change) checkListEntry(name rules.EntityName) {
 	if entry.Account != "" && !c.hasAccount(entry.Account) && c.hasAccounts() {
 		c.accounts.missing = append(c.accounts.missing, reference{about, entry.Account})
 	}
-	_, isKey := rules.CustomerOf(c.after, c.after.EntryOf(entry.Client))
+	_, isKey := c.after.DescribeCustomer(c.after.EntryOf(entry.Client))
 	if !isKey && c.hasAccount(entry.Client) {
 		c.warnings.add(about, "this is the name of an account, but the entry matches only a key with that name; to match the account's keys, name it as an account (--account)")
 	}
@@ -59,13 +59,13 @@ func (c *change) accountsHadTiers() bool {
 }
 
 func (c *change) hasAccount(name string) bool {
-	_, exists := rules.CustomerOf(c.after, accountName(name))
+	_, exists := c.after.DescribeCustomer(accountName(name))
 	return exists
 }
 
 // hasAccounts reports whether any account has an entry. If none has, the requests name their accounts and tiers.
 func (c *change) hasAccounts() bool {
-	for range rules.Customers(c.after, rules.AccountEntity) {
+	for range c.after.DescribeCustomers(rules.AccountEntity) {
 		return true
 	}
 	return false
@@ -86,7 +86,7 @@ func (c *change) checkAccounts() {
 func (c *change) checkDeletedAccounts() {
 	for _, name := range c.accounts.deleted {
 		count := 0
-		for range rules.KeysOfAccount(c.after, name) {
+		for range c.after.KeysOfAccount(name) {
 			count++
 		}
 		if count > 0 {
@@ -122,7 +122,7 @@ func similarAccounts(set *rules.Set, names []string) spellings {
 	for _, name := range names {
 		similar[fold(name)] = ""
 	}
-	for account := range rules.Customers(set, rules.AccountEntity) {
+	for account := range set.DescribeCustomers(rules.AccountEntity) {
 		folded := fold(account.Name)
 		if other, wanted := similar[folded]; wanted && (other == "" || account.Name < other) {
 			similar[folded] = account.Name

@@ -5,18 +5,19 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 )
 
 // standing is a client or an account in one set of rules.
 type standing struct {
-	rules.Customer // zero if there is no entry
+	match.Description // zero if there is no entry
 
-	account rules.Customer // the entry of a client's account; zero if there is none
+	account match.Description // the entry of a client's account; zero if there is none
 }
 
 func standingOf(set *rules.Set, name rules.EntityName) (s standing) {
-	s.Customer, _ = rules.CustomerOf(set, name)
-	s.account, _ = rules.CustomerOf(set, accountName(s.Account))
+	s.Description, _ = set.DescribeCustomer(name)
+	s.account, _ = set.DescribeCustomer(accountName(s.Account))
 	return s
 }
 

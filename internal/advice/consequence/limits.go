@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -41,7 +42,7 @@ func (p prober) limitsOf(set *rules.Set, who caller) limits {
 		req.Attributes = maps.Clone(p.attributes)
 		req.Attributes[limit.AccountAttribute] = who.account
 	}
-	var m rules.Matches
+	var m match.Matches
 	if set.MatchAll(&req, &m) != nil { // a real request would fail too
 		return nil
 	}
@@ -57,7 +58,7 @@ func (p prober) limitsOf(set *rules.Set, who caller) limits {
 }
 
 // limits has one limit for each name of a rule.
-type limits []rules.Winner
+type limits []match.Winner
 
 func (l limits) named(name string) *algorithm.Rule {
 	for _, w := range l {
@@ -70,7 +71,7 @@ func (l limits) named(name string) *algorithm.Rule {
 
 // quotas returns the limits whose window is an hour or longer. It does not matter if a shorter one starts afresh.
 func (l limits) quotas() limits {
-	return slices.DeleteFunc(slices.Clone(l), func(w rules.Winner) bool {
+	return slices.DeleteFunc(slices.Clone(l), func(w match.Winner) bool {
 		return w.Rule.Calendar == limit.NoCalendar && w.Rule.Window < time.Hour
 	})
 }
@@ -81,14 +82,14 @@ func (l limits) without(others limits) limits {
 	for _, other := range others {
 		counters[string(other.Counter)] = true
 	}
-	return slices.DeleteFunc(slices.Clone(l), func(w rules.Winner) bool {
-		return counters[string(w.Counter)] || slices.ContainsFunc(others, func(other rules.Winner) bool { return sharesUsage(w, other) })
+	return slices.DeleteFunc(slices.Clone(l), func(w match.Winner) bool {
+		return counters[string(w.Counter)] || slices.ContainsFunc(others, func(other match.Winner) bool { return sharesUsage(w, other) })
 	})
 }
 
 // sharesUsage reports whether a limit continues with the usage of another one. The counter's name usually tells. But a
 // cluster also keeps the usage when only a rule's `counter` changes; see renames.Former.
-func sharesUsage(a, b rules.Winner) bool {
+func sharesUsage(a, b match.Winner) bool {
 	if bytes.Equal(a.Counter, b.Counter) {
 		return true
 	}
@@ -114,7 +115,7 @@ func compareQuotas(before, after limits) (c quotaChanges) {
 	c.added = after.quotas().without(before.quotas())
 	var unmatched []*algorithm.Rule
 	for _, w := range gone {
-		same := slices.IndexFunc(c.added, func(added rules.Winner) bool { return added.Rule.Name == w.Rule.Name })
+		same := slices.IndexFunc(c.added, func(added match.Winner) bool { return added.Rule.Name == w.Rule.Name })
 		if same < 0 {
 			unmatched = append(unmatched, w.Rule)
 			continue

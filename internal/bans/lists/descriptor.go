@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
@@ -23,7 +24,7 @@ type DescriptorBan struct {
 
 // DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. The
 // call's domain may be nil.
-func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, b Buffers) (ban DescriptorBan, banned bool) {
+func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, b match.Buffers) (ban DescriptorBan, banned bool) {
 	q := descriptorSearch{lists: s, domain: domain, now: now, buffers: b, from: sourceOfCall(call)}
 	if !q.bansCall(call) {
 		return DescriptorBan{}, false
@@ -52,7 +53,7 @@ type descriptorSearch struct {
 	lists   Lists
 	domain  *descriptor.Domain
 	now     time.Time
-	buffers Buffers
+	buffers match.Buffers
 	from    netip.Addr
 	ban     DescriptorBan
 }
@@ -129,14 +130,14 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 }
 
 func (q *descriptorSearch) requestFrom(addr netip.Addr) limit.Request {
-	return limit.Request{IP: q.lists.Prefix.KeyPart(addr), FullIP: addr}
+	return limit.Request{IP: q.lists.prefix().KeyPart(addr), FullIP: addr}
 }
 
 func (q *descriptorSearch) bans(req limit.Request) bool {
 	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.buffers), req)
 }
 
-func (q *descriptorSearch) accept(found match, client limit.Request) bool {
+func (q *descriptorSearch) accept(found hit, client limit.Request) bool {
 	if found.exists() {
 		q.ban = DescriptorBan{Listing{schema.BlockedEntity, q.lists.blocked.entryOf(found)}, client}
 	}

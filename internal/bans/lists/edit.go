@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 
@@ -13,14 +14,30 @@ import (
 // An Editor changes a copy of [Entries] that no request can see yet.
 type Editor struct {
 	*Entries
-	Prefix customer.IPv6Prefix
-	Edit   *cowmap.Edit
+	Prefix     customer.IPv6Prefix
+	IgnoreCase bool // in paths
+	Edit       *cowmap.Edit
 }
 
 // Put adds or replaces an entry of a list. It leaves the table alone.
 func (ed Editor) Put(name schema.EntityName, e *Entry) {
 	ed.Remove(name)
 	ed.count(name, e, 1, func(others []*Entry) []*Entry { return append(slices.Clip(others), e) })
+}
+
+// PutBody is like Put for the body of an entry. It removes the entry if the body has problems.
+func (ed Editor) PutBody(name schema.EntityName, body []byte) []schema.Problem {
+	old, exists := ed.Entry(name)
+	if exists && bytes.Equal(body, schema.ListEntryBody(old)) {
+		return nil
+	}
+	read, problems := schema.ReadBody(name, body, ed.IgnoreCase)
+	if len(problems) > 0 {
+		ed.Remove(name)
+		return problems
+	}
+	ed.Put(name, Compile(read))
+	return nil
 }
 
 // Remove deletes an entry of a list if it exists. It leaves the table alone.

@@ -148,7 +148,7 @@ func listedNetworks(prefix customer.IPv6Prefix, kind schema.EntityKind, ip strin
 
 // NetworkOfBan returns the network that an entry of blocked with this IP denies, or the zero Prefix.
 func (s Lists) NetworkOfBan(ip string) netip.Prefix {
-	networks := listedNetworks(s.Prefix, schema.BlockedEntity, ip)
+	networks := listedNetworks(s.prefix(), schema.BlockedEntity, ip)
 	if len(networks) == 0 {
 		return netip.Prefix{}
 	}

@@ -1,4 +1,4 @@
-// Package lists holds the entries of blocked and exempt, and finds those that match a request. It knows no limits.
+// Package lists holds the entries of blocked and exempt, and finds those that match a request.
 package lists
 
 import (
@@ -11,9 +11,8 @@ import (
 	"github.com/ringlimit/ringlimit/internal/collections/cowmap"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/customer/hiding"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Kinds has the names of the two lists.
@@ -29,21 +28,13 @@ func (e *Entries) list(kind schema.EntityKind) *list {
 	return &e.exempt
 }
 
-// Lists reads Entries with the settings of the rules that they belong to. It is safe for concurrent use.
+// Lists reads Entries with the settings and the customers of the rules that they belong to. It is safe for concurrent use.
 type Lists struct {
 	*Entries
-	Prefix     customer.IPv6Prefix
-	Keys       hiding.Keys
-	Accounts   Accounts
-	IgnoreCase bool // in paths
+	Rules *match.Table
 }
 
-// Accounts knows the accounts in the rules.
-type Accounts interface {
-	// AccountOf returns a request's account, or "". hashed is the hash of a secret key, and nil for any other key.
-	AccountOf(req limit.Request, hashed []byte, names *customer.KeyNames) string
-	IsAccount(name string) bool
-}
+func (s Lists) prefix() customer.IPv6Prefix { return customer.IPv6Prefix(s.Rules.IPv6Prefix()) }
 
 // Entry returns the entry that is stored under the name.
 func (e *Entries) Entry(name schema.EntityName) (schema.ListEntry, bool) {
@@ -73,9 +64,6 @@ func (e *Entries) HasReadableBans() bool {
 // All yields the entries of a list, in no particular order.
 func (e *Entries) All(kind schema.EntityKind) iter.Seq[schema.ListEntry] { return e.list(kind).all }
 
-// Names yields the names of a list's entries, in no particular order.
-func (e *Entries) Names(kind schema.EntityKind) iter.Seq[string] { return e.list(kind).names }
-
 // Table returns the compact part of a long list, or nil. Nodes replicate it as a whole. All other methods include its
 // entries. If there is also a separate entry with the name of a row, the one that ends later applies.
 func (e *Entries) Table(kind schema.EntityKind) *listtable.Table { return e.list(kind).table.rows }
@@ -85,10 +73,23 @@ func (e *Entries) Routes() []string {
 	return each.Map(slices.Concat(e.blocked.byRoute, e.exempt.byRoute), func(entry *Entry) string { return entry.Route })
 }
 
+// Entities yields the canonical bodies of the entries of blocked and then of exempt, each sorted by name.
+func (e *Entries) Entities(yield func(schema.EntityName, []byte) bool) {
+	for _, kind := range Kinds {
+		l := e.list(kind)
+		for _, name := range slices.Sorted(l.names) {
+			entry, _ := l.find(name)
+			if !yield(schema.EntityName{Kind: kind, Name: name}, schema.ListEntryBody(entry)) {
+				return
+			}
+		}
+	}
+}
+
 // Bodies returns the canonical bodies of a list's entries, sorted by name.
 func (e *Entries) Bodies(kind schema.EntityKind) []json.RawMessage {
 	all := []json.RawMessage{}
-	for _, name := range slices.Sorted(e.Names(kind)) {
+	for _, name := range slices.Sorted(e.list(kind).names) {
 		entry, _ := e.list(kind).find(name)
 		all = append(all, schema.ListEntryBody(entry))
 	}

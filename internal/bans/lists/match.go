@@ -7,6 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -43,20 +44,14 @@ func (l *Listing) Verdict(now time.Time) limit.Verdict {
 	return v
 }
 
-// Buffers is the memory that a search needs. Reuse it to avoid allocations.
-type Buffers struct {
-	Names *customer.KeyNames
-	Route *route.Route
-}
-
 // Listing reports whether a request is blocked or exempt at the given time, and by which entry. Blocked wins
 // over exempt. The request needs no Key.
 func (s Lists) Listing(req *limit.Request, now time.Time) Listing {
-	return s.Match(req, now, Buffers{new(customer.KeyNames), new(route.Route)})
+	return s.Match(req, now, new(match.Matches).Buffers())
 }
 
 // Match is like [Lists.Listing], but does not allocate.
-func (s Lists) Match(req *limit.Request, now time.Time, b Buffers) Listing {
+func (s Lists) Match(req *limit.Request, now time.Time, b match.Buffers) Listing {
 	if found := s.searchList(schema.BlockedEntity, req, now, b); found.exists() {
 		return Listing{schema.BlockedEntity, s.blocked.entryOf(found)}
 	}
@@ -67,33 +62,33 @@ func (s Lists) Match(req *limit.Request, now time.Time, b Buffers) Listing {
 }
 
 // IsExempt reports whether an entry of exempt matches the request, even if the request is also blocked.
-func (s Lists) IsExempt(req *limit.Request, now time.Time, b Buffers) bool {
+func (s Lists) IsExempt(req *limit.Request, now time.Time, b match.Buffers) bool {
 	return s.searchList(schema.ExemptEntity, req, now, b).exists()
 }
 
 // search is the state of one search in one list.
 type search struct {
-	Buffers
+	match.Buffers
 	lists   Lists
 	req     limit.Request // with a pointer, the call of Accounts would move every request to the heap
 	blocked bool          // the list is blocked, so a doubt counts as a match
 	now     time.Time
-	found   match
+	found   hit
 
 	hashed      []byte // see hashedKey
 	routeParsed bool
 }
 
-// match is the result of a search: a separate entry, a row of the table, or nothing.
-type match struct {
+// hit is the result of a search: a separate entry, a row of the table, or nothing.
+type hit struct {
 	entry   *Entry
 	row     int
 	inTable bool
 }
 
-func (m match) exists() bool { return m.inTable || m.entry != nil }
+func (m hit) exists() bool { return m.inTable || m.entry != nil }
 
-func (l *list) entryOf(m match) schema.ListEntry {
+func (l *list) entryOf(m hit) schema.ListEntry {
 	if m.inTable {
 		return entryOfRow(l.table.rows.Row(m.row))
 	}
@@ -101,16 +96,16 @@ func (l *list) entryOf(m match) schema.ListEntry {
 }
 
 // searchList returns the entry that ends last, of those that match the request by its Key or by its Client.
-func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.Time, b Buffers) match {
+func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.Time, b match.Buffers) hit {
 	if s.list(kind).len() == 0 {
-		return match{}
+		return hit{}
 	}
-	found := s.improveMatch(match{}, kind, req, nil, now, b)
+	found := s.improveMatch(hit{}, kind, req, nil, now, b)
 	if clientOf(req) == "" {
 		return found
 	}
 	own, from := asClient(req, kind)
-	var within []match
+	var within []hit
 	if isVisitorsNetwork(from) {
 		within = s.list(kind).within(from, now)
 	}
@@ -119,7 +114,7 @@ func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.T
 
 // improveMatch returns the entry that ends last, of found and those that match the request by its Key. The networks
 // of the entries in within count as matching.
-func (s Lists) improveMatch(found match, kind schema.EntityKind, req *limit.Request, within []match, now time.Time, b Buffers) match {
+func (s Lists) improveMatch(found hit, kind schema.EntityKind, req *limit.Request, within []hit, now time.Time, b match.Buffers) hit {
 	l := s.list(kind)
 	q := search{Buffers: b, lists: s, req: *req, blocked: kind == schema.BlockedEntity, now: now, found: found}
 	usesAddress := q.blocked || !req.UnverifiedIP
@@ -151,12 +146,12 @@ func (s Lists) improveMatch(found match, kind schema.EntityKind, req *limit.Requ
 // the request comes from another address, or if the key is a secret that only looks like an address.
 func (q *search) tryAddresses(l *list) {
 	if q.req.IP.IsValid() {
-		q.tryAddress(l, q.lists.Prefix.SourceAddress(&q.req))
+		q.tryAddress(l, q.lists.prefix().SourceAddress(&q.req))
 	}
 	if !q.blocked && (q.req.IP.IsValid() || q.req.Secret) {
 		return
 	}
-	if addr, ok := q.lists.Prefix.OtherKeyAddress(&q.req); ok {
+	if addr, ok := q.lists.prefix().OtherKeyAddress(&q.req); ok {
 		q.tryAddress(l, addr)
 	}
 }
@@ -167,8 +162,8 @@ func (q *search) tryAddress(l *list, addr netip.Addr) {
 		q.tryIPv4Host(l, addr)
 	}
 	longest := addr.BitLen()
-	if !q.blocked && addr.Is6() && addr == q.lists.Prefix.KeyPart(addr) {
-		longest = q.lists.Prefix.Bits() // the request may come from any address with this prefix
+	if !q.blocked && addr.Is6() && addr == q.lists.prefix().KeyPart(addr) {
+		longest = q.lists.prefix().Bits() // the request may come from any address with this prefix
 	}
 	if l.byNetwork.table != nil {
 		eachAround(l.byNetwork.table, addr, longest, func(listed networkValue) { q.try(l, listed.entries) })
@@ -204,7 +199,7 @@ func (q *search) tryIPv4Host(l *list, addr netip.Addr) {
 	var buffer [len("ip=255.255.255.255")]byte
 	name := addr.AppendTo(append(buffer[:0], "ip="...))
 	if e := l.entries.Get(string(name)); e != nil && q.isBetter(l, &e.ListEntry) {
-		q.found = match{entry: e}
+		q.found = hit{entry: e}
 	}
 }
 
@@ -229,7 +224,7 @@ func (q *search) tryClientRows(l *list) {
 
 // tryRow tries a row that matches the request.
 func (q *search) tryRow(l *list, row int) {
-	m := match{row: row, inTable: true}
+	m := hit{row: row, inTable: true}
 	if e := l.entryOf(m); q.isBetter(l, &e) {
 		q.found = m
 	}
@@ -239,7 +234,7 @@ func (q *search) tryRow(l *list, row int) {
 func (q *search) try(l *list, entries []*Entry) {
 	for _, e := range entries {
 		if q.isBetter(l, &e.ListEntry) && q.matchesClient(e.Client) && q.matchesAccount(e.Account) && (e.route == nil || q.matchesRoute(e.route)) {
-			q.found = match{entry: e}
+			q.found = hit{entry: e}
 		}
 	}
 }
@@ -281,13 +276,13 @@ func (q *search) findAccount() string {
 	if q.blocked {
 		req.UnverifiedIP = false
 	}
-	return q.lists.Accounts.AccountOf(req, hashed, q.Names)
+	return q.lists.Rules.FindAccount(req, hashed, q.Names)
 }
 
 // hashedKey returns the hash of the request's key, or nil if names are not hashed.
 func (q *search) hashedKey() []byte {
-	if q.hashed == nil && q.lists.Keys.Namer != nil && q.req.Key != "" {
-		q.hashed = q.Names.Hashed(q.lists.Keys.Namer, q.req.Key)
+	if q.hashed == nil && q.lists.Rules.Keys().Namer != nil && q.req.Key != "" {
+		q.hashed = q.Names.Hashed(q.lists.Rules.Keys().Namer, q.req.Key)
 	}
 	return q.hashed
 }
@@ -303,7 +298,7 @@ func (q *search) matchesRoute(p *pattern) bool {
 	rt := q.Route
 	if !q.routeParsed {
 		q.routeParsed = true
-		rt.Parse(q.req.Route, q.lists.IgnoreCase)
+		rt.Parse(q.req.Route, q.lists.Rules.IgnoresPathCase())
 	}
 	if rt.Ambiguous {
 		return q.blocked
@@ -321,6 +316,6 @@ func (q *search) matchesRoute(p *pattern) bool {
 			return q.blocked
 		}
 	}
-	rt.UseWrittenPath(q.lists.IgnoreCase)
+	rt.UseWrittenPath(q.lists.Rules.IgnoresPathCase())
 	return p.matches(rt)
 }

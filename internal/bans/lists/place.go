@@ -10,7 +10,7 @@ import (
 // otherwise e.
 func (s Lists) storedEntry(kind schema.EntityKind, e schema.ListEntry) schema.ListEntry {
 	e.IP = s.storedIP(kind, e)
-	for _, alias := range s.Keys.Aliases(e.Client) {
+	for _, alias := range s.Rules.Keys().Aliases(e.Client) {
 		renamed := e
 		renamed.Client = alias
 		renamed.Secret = false
@@ -46,16 +46,16 @@ func (s Lists) Place(name schema.EntityName, body []byte) (schema.ListEntry, err
 		return schema.ListEntry{}, err
 	case !e.Secret:
 		e = s.storedEntry(name.Kind, e)
-		if !s.has(name.Kind, e) && !s.Accounts.IsAccount(e.Client) { // the name of an account is no secret
-			e.Client = s.Keys.InNewEntry(e.Client, body)
+		if !s.has(name.Kind, e) && !s.Rules.HasAccount(e.Client) { // the name of an account is no secret
+			e.Client = s.Rules.Keys().InNewEntry(e.Client, body)
 		}
-	case s.has(name.Kind, e) && s.Keys.Secret(e.Client) != e.Client:
+	case s.has(name.Kind, e) && s.Rules.Keys().Secret(e.Client) != e.Client:
 		const text = "cannot be set because the client already has an entry that is not secret; delete that entry first"
 		return schema.ListEntry{}, schema.NewError([]schema.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "secret", Text: text}})
 	default:
 		e = s.storedEntry(name.Kind, e)
 		if e.Secret {
-			e.Client = s.Keys.Secret(e.Client)
+			e.Client = s.Rules.Keys().Secret(e.Client)
 			e.Secret = false
 		}
 	}

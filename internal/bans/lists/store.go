@@ -51,8 +51,8 @@ func isVisitorsNetwork(client netip.Prefix) bool { return client.Addr().Is6() &&
 
 // within returns the entries whose networks lie within the given network. A wide network may contain very many, so
 // the result ends with the first active entry that has only a network.
-func (l *list) within(network netip.Prefix, now time.Time) []match {
-	var found []match
+func (l *list) within(network netip.Prefix, now time.Time) []hit {
+	var found []hit
 	if t := l.byNetwork.table; t != nil && t.OverlapsPrefix(network) {
 		found = entriesWithin(t, network, now)
 	}
@@ -62,11 +62,11 @@ func (l *list) within(network netip.Prefix, now time.Time) []match {
 	return found
 }
 
-func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found []match) {
+func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found []hit) {
 	matchesAll := func(e *Entry) bool { return e.Client == "" && e.Account == "" && e.Route == "" && !e.Expired(now) }
 	for _, listed := range t.Subnets(network) {
 		for _, e := range listed.entries {
-			found = append(found, match{entry: e})
+			found = append(found, hit{entry: e})
 		}
 		if slices.ContainsFunc(listed.entries, matchesAll) {
 			break
@@ -75,18 +75,18 @@ func entriesWithin(t prefixLookup, network netip.Prefix, now time.Time) (found [
 	return found
 }
 
-func (l *list) firstRowWithin(network netip.Prefix, now time.Time) []match {
+func (l *list) firstRowWithin(network netip.Prefix, now time.Time) []hit {
 	for _, listed := range l.table.index().byNetwork.Subnets(network) {
-		m := match{row: listed.row, inTable: true}
+		m := hit{row: listed.row, inTable: true}
 		if !l.entryOf(m).Expired(now) {
-			return []match{m}
+			return []hit{m}
 		}
 	}
 	return nil
 }
 
 // tryAll tries entries and rows whose networks match the request.
-func (q *search) tryAll(l *list, matches []match) {
+func (q *search) tryAll(l *list, matches []hit) {
 	for _, m := range matches {
 		if m.inTable {
 			q.tryRow(l, m.row)

@@ -238,3 +238,6 @@ func parseConflict(message string) (other, why string, ok bool) {
 	_, why, ok = strings.Cut(rest, ":\n")
 	return other, strings.ReplaceAll(why, "\n", " "), ok && err == nil
 }
+
+// SelectsPaths reports whether a pattern matches some HTTP requests, but not all.
+func SelectsPaths(pattern string) bool { return pattern != "/" && strings.Contains(pattern, "/") }

@@ -19,7 +19,7 @@ const counterPrefix = "counter"
 func (s *Store) counterRecords(changes map[rules.EntityName][]byte, next *rules.Set, now time.Time) map[rules.EntityName][]byte {
 	records := map[rules.EntityName][]byte{}
 	for _, name := range mayBeRenamed(changes, next) {
-		if list, changed := s.Rules().FormerCountersAfter(name, next, now); changed {
+		if list, changed := s.Rules().FormerCountersAfter(name, &next.Table, now); changed {
 			records[rules.EntityName{Kind: counterPrefix + name.Kind, Name: name.Name}] = asJSON(list)
 		}
 	}

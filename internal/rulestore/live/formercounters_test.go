@@ -10,13 +10,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 func TestFormerCountersReachOtherNodesSurviveRestartsAndExpire(t *testing.T) {
 	expectNames := func(when string, s *Store, want int) {
 		t.Helper()
-		var m rules.Matches
+		var m match.Matches
 		if err := s.Rules().Match(&limit.Request{Key: "alice", Tier: "free"}, &m); err != nil || len(m.Winners) != want {
 			t.Errorf("%s: charged under %d names, want %d; %v", when, len(m.Winners), want, err)
 		}
@@ -39,7 +40,7 @@ func TestFormerCountersReachOtherNodesSurviveRestartsAndExpire(t *testing.T) {
 		expectNames(when, s, 2)
 		s.expireFormerCounters(time.Now().Add(3 * time.Minute))
 		expectNames(when+", later", s, 1)
-		var m rules.Matches
+		var m match.Matches
 		_ = s.Rules().Match(&limit.Request{Key: "alice", Tier: "free"}, &m)
 		for years, want := range []bool{true, true, true, false} {
 			s.expireFormerCounters(time.Now().AddDate(years, 0, 1))
@@ -61,7 +62,7 @@ func TestFormerCounterOfAMonthLastsAMonthAfterARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		put(t, first, name, fmt.Appendf(nil, body, ""))
-		var before, after rules.Matches
+		var before, after match.Matches
 		_ = first.Rules().Match(&limit.Request{Key: "alice"}, &before)
 		put(t, first, name, fmt.Appendf(nil, body, `"counter":"c",`))
 		if _, err := restarted.keepIn(dir); err != nil {
@@ -86,7 +87,7 @@ func TestLawAQuotaKeepsItsCounterThroughEditsOfOtherTiers(t *testing.T) {
 		var charged []map[string]bool // the names of each earlier request
 		for range 5 {
 			for _, name := range s.Rules().Tiers() {
-				var m rules.Matches
+				var m match.Matches
 				_ = s.Rules().Match(&limit.Request{Key: "alice", Tier: name}, &m)
 				names := map[string]bool{}
 				for _, w := range m.Winners {

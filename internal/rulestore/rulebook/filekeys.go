@@ -57,7 +57,7 @@ func always(name string) hiding.Func {
 // saysSecret reports whether a client or a list entry has secret: true.
 func saysSecret(file *rules.Set, name rules.EntityName) bool {
 	entry, _ := file.Lists().Entry(name)
-	client, _ := rules.CustomerOf(file, name)
+	client, _ := file.DescribeCustomer(name)
 	return entry.Secret || client.Secret
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -161,7 +161,7 @@ func TestAnAliasWaitsUntilItCanBeSaved(t *testing.T) {
 	if !bytes.Equal(converted, want) || bytes.Contains(converted, []byte("sk_live")) || converted.IsOutdated() {
 		t.Errorf("the conversion makes %q, want %q", converted, want)
 	}
-	if _, isCounter := rules.ParseCounter(converted); isCounter {
+	if _, isCounter := match.ParseCounter(converted); isCounter {
 		t.Error("a record passes for the counter of a rule")
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -32,7 +33,7 @@ type testCluster struct {
 	table      *owner.Table
 	partitions int
 	set        *rules.Set
-	matches    rules.Matches
+	matches    match.Matches
 	searchErr  error
 	readErr    error
 }
@@ -96,7 +97,7 @@ func TestASearchFindsExactlyTheCountersOfAClient(t *testing.T) {
 		result, err := Run(t.Context(), c, &Query{Clients: []string{"ann"}})
 		var got []string
 		for _, found := range result.Counters {
-			if counted, _ := rules.ParseCounter(found.Name); found.Used {
+			if counted, _ := match.ParseCounter(found.Name); found.Used {
 				got = append(got, fmt.Sprint(counted.Name, " ", counted.Others))
 			}
 		}
@@ -136,8 +137,8 @@ func BenchmarkSearch(b *testing.B) {
 	for name, callerLimit := range map[string]*limit.CallerLimit{"rules": nil, "code": sms} {
 		b.Run(name, func(b *testing.B) {
 			c := newTestCluster(b, 4096)
-			compiled, _ := rules.CompileCallerLimit(*sms)
-			c.matches.CompileLimit = func(limit.CallerLimit, string) (*rules.CallerRule, error) { return compiled, nil }
+			compiled, _ := match.CompileCallerLimit(*sms)
+			c.matches.CompileLimit = func(limit.CallerLimit, string) (*match.CallerRule, error) { return compiled, nil }
 			for i := range 1_000_000 {
 				c.charge(b, limit.Request{Key: fmt.Sprintf("sk_live_%024d", i), Limit: callerLimit})
 			}
