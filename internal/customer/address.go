@@ -29,22 +29,6 @@ func (n IPv6Prefix) Widen(p netip.Prefix) netip.Prefix {
 	return p
 }
 
-// KeyAddress returns the address in a request's key. The HTTP and gRPC servers make keys
-// with the prefix "ip:" themselves and accept none from clients. An address without it was
-// chosen by the caller. It counts only if the request comes from that address, or from no
-// known one: otherwise a client could choose the rules of any network.
-func (n IPv6Prefix) KeyAddress(req *limit.Request) (netip.Addr, bool) {
-	text, byDoor := strings.CutPrefix(req.Key, address.KeyPrefix)
-	if !address.IsPossible(text) {
-		return netip.Addr{}, false
-	}
-	addr, ok := address.Parse(text)
-	if ok && !byDoor && (req.Claimed || req.IP.IsValid() && n.KeyPart(req.IP) != n.KeyPart(addr)) {
-		return netip.Addr{}, false
-	}
-	return addr, ok
-}
-
 // KeyPart returns the part of an address that a key contains.
 func (n IPv6Prefix) KeyPart(addr netip.Addr) netip.Addr {
 	addr = address.Normal(addr)
@@ -55,18 +39,34 @@ func (n IPv6Prefix) KeyPart(addr netip.Addr) netip.Addr {
 	return p.Addr()
 }
 
-// SourceAddress returns as much as is known of the address that a request comes from.
-func (n IPv6Prefix) SourceAddress(req *limit.Request) netip.Addr {
-	if req.FullIP.IsValid() && n.KeyPart(req.FullIP) == req.IP {
-		return address.Normal(req.FullIP)
+// KeyAddress returns the address in the customer's key. The HTTP and gRPC servers make keys
+// with the prefix "ip:" themselves and accept none from clients. An address without it was
+// chosen by the caller. It counts only if the request comes from that address, or from no
+// known one: otherwise a client could choose the rules of any network.
+func (c *Customer) KeyAddress() (netip.Addr, bool) {
+	text, byDoor := strings.CutPrefix(c.Key, address.KeyPrefix)
+	if !address.IsPossible(text) {
+		return netip.Addr{}, false
 	}
-	return address.Normal(req.IP)
+	addr, ok := address.Parse(text)
+	if ok && !byDoor && (c.Claimed || c.IP.IsValid() && c.prefix.KeyPart(c.IP) != c.prefix.KeyPart(addr)) {
+		return netip.Addr{}, false
+	}
+	return addr, ok
 }
 
-// OtherKeyAddress returns the address in a request's key, unless that is the prefix of the request's own address.
-func (n IPv6Prefix) OtherKeyAddress(req *limit.Request) (netip.Addr, bool) {
-	addr, ok := n.KeyAddress(req)
-	return addr, ok && addr != n.KeyPart(req.IP)
+// SourceAddress returns as much as is known of the address that the customer's request comes from.
+func (c *Customer) SourceAddress() netip.Addr {
+	if c.fullIP.IsValid() && c.prefix.KeyPart(c.fullIP) == c.IP {
+		return address.Normal(c.fullIP)
+	}
+	return address.Normal(c.IP)
+}
+
+// OtherKeyAddress returns the address in the customer's key, unless that is the prefix of its own address.
+func (c *Customer) OtherKeyAddress() (netip.Addr, bool) {
+	addr, ok := c.KeyAddress()
+	return addr, ok && addr != c.prefix.KeyPart(c.IP)
 }
 
 // IsAnonymous reports whether the request's key only stands for the IP address that the request came from.

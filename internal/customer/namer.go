@@ -1,5 +1,3 @@
-// Package customer knows the names by which limits, bans and raises find a customer: its key, the hidden and hashed
-// names of that key, and its IP address.
 package customer
 
 import (

@@ -190,6 +190,6 @@ func (e *Engine) newMatches() match.Matches {
 // newCheckMatches is like newMatches, for requests whose keys visitors may choose.
 func (e *Engine) newCheckMatches() match.Matches {
 	m := e.newMatches()
-	m.DistrustKeys()
+	m.Customer.DistrustsKeys = true
 	return m
 }

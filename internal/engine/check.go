@@ -78,7 +78,8 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	}
 	s := e.begin(&req, algorithm.Peek)
 	defer e.release(s)
-	if err := e.rules().Match(&req, &s.matches); err != nil {
+	set := e.rules()
+	if err := set.Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
 	readableKey := req.Key
@@ -86,7 +87,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 		readableKey = ""
 	}
 	s.matches.Spell(readableKey, counter.Hidden)
-	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
+	if e.askLists(set, &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}
 	if err := e.ask(ctx, s); err != nil {

@@ -73,7 +73,7 @@ func (e *Engine) denyBanned(set *rules.Set, req *descriptor.Request, s *scratch)
 		return descriptor.Response{}, false
 	}
 	now := e.now()
-	ban, banned := set.Lists().DescriptorBan(set.Domain(req.Domain), req, now, s.matches.Buffers())
+	ban, banned := set.Lists().DescriptorBan(set.Domain(req.Domain), req, now, &s.matches)
 	if !banned {
 		return descriptor.Response{}, false
 	}

@@ -29,6 +29,7 @@ func (e *Engine) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	keytext.FitRequest(&req)
 	s := e.begin(&req, modeOf(&req))
 	defer e.release(s)
+	set.Identify(&req, &s.matches.Customer)
 	listed = e.decideListed(set, &req, s, &v)
 	return v, listed
 }
@@ -54,19 +55,19 @@ func (b *batch) askLists(req *limit.Request) bool {
 	return b.engine.askLists(b.set, req, &terms, &b.matches, &b.verdict)
 }
 
-// askLists reports whether the request is blocked or exempt, and if so writes its verdict to v.
+// askLists reports whether the request is blocked or exempt, and if so writes its verdict to v. m has its Customer.
 //
 // A block does not stop a refund or a resumed hold. Both belong to a request that was allowed earlier.
 func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *match.Matches, v *limit.Verdict) bool {
 	now := e.now()
 	if !terms.obeysBlocks() {
-		exempt := set.Lists().IsExempt(req, now, m.Buffers())
+		exempt := set.Lists().IsExempt(req, now, m)
 		if exempt {
 			*v = limit.Verdict{Allowed: true}
 		}
 		return exempt
 	}
-	listing := set.Lists().Match(req, now, m.Buffers())
+	listing := set.Lists().Match(req, now, m)
 	if listing.Kind == "" {
 		return false
 	}

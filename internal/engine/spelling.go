@@ -22,7 +22,7 @@ func (e *Engine) spell(set *rules.Set, req *limit.Request, m *match.Matches) {
 		if !e.sawCredential.Load() { // a store would take the cache line from the other CPUs
 			e.sawCredential.Store(true)
 		}
-	} else if m.HasHiddenEntry() && !req.Readable { // the counters must not reveal what the rules hide
+	} else if m.Customer.HasHiddenEntry && req.Limit == nil && !req.Readable { // the counters must not reveal what the rules hide
 		spelling = counter.Secret
 	}
 	m.Spell(req.Key, spelling)

@@ -121,7 +121,7 @@ func (c *cluster) decide(r *request) outcome {
 // askLists decides a request that is blocked or exempt at its time in the log.
 func (c *cluster) askLists(r *request) (o outcome, listed bool) {
 	at := time.Unix(0, r.Time)
-	listing := c.set.Lists().Match(&r.check, at, c.matches.Buffers())
+	listing := c.set.Lists().Match(&r.check, at, &c.matches)
 	if listing.Kind != rules.BlockedEntity {
 		return outcome{}, listing.Kind == rules.ExemptEntity
 	}

@@ -1,6 +1,7 @@
 package raises
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -58,28 +59,25 @@ func (f *Found) IsEmpty() bool {
 	return len(f.byAccount)+len(f.byIP) == 0 && !slices.ContainsFunc(f.byClient[:], func(list []*raise) bool { return len(list) > 0 })
 }
 
-// find finds the raises of a request's customers. hashed is the hash of the key, or nil if the caller does not know it.
-func (s Raises) find(key string, hashed []byte, account string, ip netip.Addr, names *customer.KeyNames) (found Found) {
+// find finds the raises of a customer's key, account and address.
+func (s Raises) find(c *customer.Customer) (found Found) {
 	if !s.Any() {
 		return found
 	}
 	found.passed = s.Passed
-	found.byClient[0] = s.byClient.Get(key)
+	found.byClient[0] = s.byClient.Get(c.Key)
 	if s.byIP.Len() > 0 {
-		found.byClient[1] = s.raisesOfKeyAddress(key)
+		found.byClient[1] = s.raisesOfKeyAddress(c.Key)
 	}
 	if s.hidden > 0 {
-		found.byClient[2] = s.byClient.Get(string(names.Hidden(key)))
+		found.byClient[2] = s.byClient.Get(string(c.Hidden()))
 	}
-	if s.hashed > 0 && s.Keys.Namer != nil {
-		if hashed == nil { // a hashed raise also applies to requests that do not mark the key as secret
-			hashed = names.Hashed(s.Keys.Namer, key)
-		}
-		found.byClient[3] = s.byClient.Get(string(hashed))
+	if s.hashed > 0 && s.Keys.Namer != nil { // a hashed raise also applies to requests that do not mark the key as secret
+		found.byClient[3] = s.byClient.Get(string(c.Hashed()))
 	}
-	found.byAccount = s.byAccount.Get(account)
-	if s.byIP.Len() > 0 && ip.IsValid() {
-		found.byIP = s.raisesOfAddress(address.Normal(ip))
+	found.byAccount = s.byAccount.Get(c.Account)
+	if s.byIP.Len() > 0 && c.IP.IsValid() {
+		found.byIP = s.raisesOfAddress(address.Normal(c.IP))
 	}
 	return found
 }
@@ -107,10 +105,10 @@ func (s Raises) raisesOfAddress(ip netip.Addr) []*raise {
 	return s.byIP.Get(string(raw[:]))
 }
 
-// ForCheck finds the raises of a request without allocating. hashed is the hash of the key, or nil.
-func (s Raises) ForCheck(req *limit.Request, hashed []byte, account string, names *customer.KeyNames) Found {
-	found := s.find(req.Key, hashed, account, req.IP, names)
-	if names.Own(req) == "" {
+// ForCheck finds the raises of a request's customer without allocating.
+func (s Raises) ForCheck(c *customer.Customer) Found {
+	found := s.find(c)
+	if c.Own() == "" {
 		clear(found.byClient[:2])
 	}
 	return found
@@ -146,10 +144,14 @@ func (s Raises) forCounter(name counter.Name, keysByHash map[string]string) Foun
 	p := name.Cut()
 	v := p.Values()
 	ip, _ := netip.ParseAddr(v.Others[counter.ByIP])
-	if key, known := keysByHash[v.Client]; known {
-		return s.find(key, []byte(v.Client), v.Account, ip, new(customer.KeyNames))
+	var c customer.Customer
+	key, isKnown := keysByHash[v.Client]
+	c.Reset(&limit.Request{Key: cmp.Or(key, v.Client), IP: ip}, s.Keys.Namer, s.Prefix)
+	c.Account = v.Account
+	if isKnown {
+		c.SetHashed(v.Client)
 	}
-	return s.find(v.Client, nil, v.Account, ip, new(customer.KeyNames))
+	return s.find(&c)
 }
 
 // OfCounter returns a rule with the raises that apply to a counter. It returns the rule itself if no raise is higher.
@@ -174,7 +176,9 @@ func (s Raises) VersionOf(name counter.Name, rule *algorithm.Rule, keysByHash ma
 // OfDescriptor returns the rule of an Envoy descriptor with the raises of one of its values. It returns the
 // rule itself if no raise is higher.
 func (s Raises) OfDescriptor(rule *algorithm.Rule, value string) *algorithm.Rule {
-	found := s.find(value, nil, "", netip.Addr{}, new(customer.KeyNames))
+	var c customer.Customer
+	c.Reset(&limit.Request{Key: value}, s.Keys.Namer, s.Prefix)
+	found := s.find(&c)
 	for _, r := range slices.Concat(found.byClient[:]...) {
 		if r.Rule == rule.Name && !r.Expired(s.Passed) {
 			rule = r.versionOf(rule)
@@ -183,9 +187,9 @@ func (s Raises) OfDescriptor(rule *algorithm.Rule, value string) *algorithm.Rule
 	return rule
 }
 
-// OfRequest returns the raises of a request's key, account and address. Some may have ended.
-func (s Raises) OfRequest(req *limit.Request, account string) (all []schema.Raise) {
-	found := s.find(req.Key, nil, account, req.IP, new(customer.KeyNames))
+// OfCustomer returns the raises of a resolved customer's key, account and address. Some may have ended.
+func (s Raises) OfCustomer(c *customer.Customer) (all []schema.Raise) {
+	found := s.find(c)
 	for _, r := range slices.Concat(append(found.byClient[:], found.byAccount, found.byIP)...) {
 		if !slices.Contains(all, r.Raise) {
 			all = append(all, r.Raise)

@@ -243,7 +243,8 @@ func TestMatchListsDoesNotAllocate(t *testing.T) {
 	for addr, want := range map[string]EntityKind{"1.0.0.1": BlockedEntity, "222.0.0.1": ExemptEntity} {
 		req := limit.Request{Key: "a", IP: netip.MustParseAddr(addr), Route: "GET /healthz"}
 		allocations := testing.AllocsPerRun(10, func() {
-			if set.Lists().Match(&req, listNow, m.Buffers()).Kind != want {
+			set.Identify(&req, &m.Customer)
+			if set.Lists().Match(&req, listNow, &m).Kind != want {
 				t.Errorf("%s is not %s", addr, want)
 			}
 		})
@@ -261,7 +262,8 @@ func BenchmarkLists(b *testing.B) {
 			req := limit.Request{Key: "alice", Route: "GET /v1/charges"}
 			for i := uint32(0); b.Loop(); i += 2654435761 {
 				req.IP = netip.AddrFrom4([4]byte{byte(i >> 24), byte(i >> 16), byte(i >> 8), byte(i)})
-				set.Lists().Match(&req, listNow, m.Buffers())
+				set.Identify(&req, &m.Customer)
+				set.Lists().Match(&req, listNow, &m)
 			}
 		})
 		b.Run(fmt.Sprint("block/networks=", n), func(b *testing.B) {

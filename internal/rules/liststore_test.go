@@ -68,7 +68,10 @@ func TestANetworkWithoutBansAllocatesNoMoreThanAKey(t *testing.T) {
 	var m match.Matches
 	allocations := func(client string) float64 {
 		req := limit.Request{Key: "rl", Client: client}
-		return testing.AllocsPerRun(10, func() { set.Lists().Match(&req, time.Time{}, m.Buffers()) })
+		return testing.AllocsPerRun(10, func() {
+			set.Identify(&req, &m.Customer)
+			set.Lists().Match(&req, time.Time{}, &m)
+		})
 	}
 	got, want := allocations("2001:db8:0:100::/56"), allocations("alice")
 	if got > want {

@@ -119,7 +119,8 @@ func (m *rowMaker) counter(at *placement, r *row, now time.Time) status.Counter 
 	}
 	listed := lists.Listing{}
 	if m.set.HasLists() && at.Tier != status.EnvoyTier {
-		listed = m.set.Lists().Match(&req, now, m.matches.Buffers())
+		m.set.Identify(&req, &m.matches.Customer)
+		listed = m.set.Lists().Match(&req, now, &m.matches)
 	}
 	r.inactive = at.inactive || listed.Kind == rules.ExemptEntity
 	c := status.Counter{

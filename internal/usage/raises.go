@@ -13,7 +13,7 @@ func (v *View) addRaises(found *status.Lookup, set *rules.Set, names []limit.Req
 		return
 	}
 	for _, req := range names {
-		for _, r := range set.Raises().OfRequest(&req, set.AccountOf(&req)) {
+		for _, r := range set.Raises().OfCustomer(set.CustomerOf(&req)) {
 			if raise, isActive := v.cfg.Raise(r.Name()); isActive {
 				found.Raises = appendNew(found.Raises, raise)
 			}

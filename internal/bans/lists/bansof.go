@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/customer"
-	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -32,10 +31,11 @@ func (s Lists) BansOf(req *limit.Request, now time.Time) (bans []schema.ListEntr
 // addBans adds the entries that match a request by its Key, on any route. client is the network that a store has
 // named as the request's client, if any.
 func (s Lists) addBans(found map[string]schema.ListEntry, req *limit.Request, client netip.Prefix) {
-	q := search{Buffers: match.Buffers{Names: new(customer.KeyNames)}, lists: s, req: *req, blocked: true}
-	networks := s.networksOf(req, client)
+	c := s.Rules.CustomerOf(req)
+	q := search{lists: s, customer: c, blocked: true}
+	networks := networksOf(c, client)
 	overlaps := func(listed netip.Prefix) bool { return slices.ContainsFunc(networks, listed.Overlaps) }
-	keys := []string{req.Key, string(q.Names.Hidden(req.Key)), string(q.hashedKey())}
+	keys := []string{c.Key, string(c.Hidden()), string(c.Hashed())}
 	for _, candidate := range s.blocked.candidates(networks, keys, q.findAccount()) {
 		e, exists := s.Entry(schema.ListEntryName(schema.BlockedEntity, candidate))
 		inNetwork := e.IP == "" || slices.ContainsFunc(listedNetworks(s.prefix(), schema.BlockedEntity, e.IP), overlaps)
@@ -45,13 +45,13 @@ func (s Lists) addBans(found map[string]schema.ListEntry, req *limit.Request, cl
 	}
 }
 
-// networksOf returns the addresses, and the visitor's network, by which a request can be banned.
-func (s Lists) networksOf(req *limit.Request, client netip.Prefix) (networks []netip.Prefix) {
-	from := s.prefix().SourceAddress(req)
+// networksOf returns the addresses, and the visitor's network, by which a customer can be banned.
+func networksOf(c *customer.Customer, client netip.Prefix) (networks []netip.Prefix) {
+	from := c.SourceAddress()
 	if from.IsValid() {
 		networks = append(networks, netip.PrefixFrom(from, from.BitLen()))
 	}
-	inKey, hasAddress := s.prefix().OtherKeyAddress(req)
+	inKey, hasAddress := c.OtherKeyAddress()
 	if hasAddress {
 		networks = append(networks, netip.PrefixFrom(inKey, inKey.BitLen()))
 	}

@@ -23,9 +23,9 @@ type DescriptorBan struct {
 }
 
 // DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. The
-// call's domain may be nil.
-func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, b match.Buffers) (ban DescriptorBan, banned bool) {
-	q := descriptorSearch{lists: s, domain: domain, now: now, buffers: b, from: sourceOfCall(call)}
+// call's domain may be nil. The search overwrites the Customer of m.
+func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, m *match.Matches) (ban DescriptorBan, banned bool) {
+	q := descriptorSearch{lists: s, domain: domain, now: now, matches: m, from: sourceOfCall(call)}
 	if !q.bansCall(call) {
 		return DescriptorBan{}, false
 	}
@@ -53,7 +53,7 @@ type descriptorSearch struct {
 	lists   Lists
 	domain  *descriptor.Domain
 	now     time.Time
-	buffers match.Buffers
+	matches *match.Matches
 	from    netip.Addr
 	ban     DescriptorBan
 }
@@ -115,7 +115,8 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 		return q.bans(req)
 	}
 	l := q.lists.list(schema.BlockedEntity)
-	around := search{Buffers: q.buffers, lists: q.lists, req: req, blocked: true, now: q.now}
+	q.lists.Rules.Identify(&req, &q.matches.Customer)
+	around := search{lists: q.lists, req: &req, customer: &q.matches.Customer, blocked: true, now: q.now, route: q.matches.RouteBuffer()}
 	if l.byNetwork.table != nil {
 		for _, listed := range l.byNetwork.table.Supernets(network) {
 			around.try(l, listed.entries)
@@ -134,7 +135,8 @@ func (q *descriptorSearch) requestFrom(addr netip.Addr) limit.Request {
 }
 
 func (q *descriptorSearch) bans(req limit.Request) bool {
-	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.buffers), req)
+	q.lists.Rules.Identify(&req, &q.matches.Customer)
+	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.matches), req)
 }
 
 func (q *descriptorSearch) accept(found hit, client limit.Request) bool {

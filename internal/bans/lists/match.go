@@ -47,35 +47,39 @@ func (l *Listing) Verdict(now time.Time) limit.Verdict {
 // Listing reports whether a request is blocked or exempt at the given time, and by which entry. Blocked wins
 // over exempt. The request needs no Key.
 func (s Lists) Listing(req *limit.Request, now time.Time) Listing {
-	return s.Match(req, now, new(match.Matches).Buffers())
+	var m match.Matches
+	s.Rules.Identify(req, &m.Customer)
+	return s.Match(req, now, &m)
 }
 
-// Match is like [Lists.Listing], but does not allocate.
-func (s Lists) Match(req *limit.Request, now time.Time, b match.Buffers) Listing {
-	if found := s.searchList(schema.BlockedEntity, req, now, b); found.exists() {
+// Match is like [Lists.Listing], but does not allocate. m must have the Customer of the request, from
+// [match.Table.Match] or [match.Table.Identify]. Its Winners stay as they are.
+func (s Lists) Match(req *limit.Request, now time.Time, m *match.Matches) Listing {
+	if found := s.searchList(schema.BlockedEntity, req, now, m); found.exists() {
 		return Listing{schema.BlockedEntity, s.blocked.entryOf(found)}
 	}
-	if found := s.searchList(schema.ExemptEntity, req, now, b); found.exists() {
+	if found := s.searchList(schema.ExemptEntity, req, now, m); found.exists() {
 		return Listing{schema.ExemptEntity, s.exempt.entryOf(found)}
 	}
 	return Listing{}
 }
 
-// IsExempt reports whether an entry of exempt matches the request, even if the request is also blocked.
-func (s Lists) IsExempt(req *limit.Request, now time.Time, b match.Buffers) bool {
-	return s.searchList(schema.ExemptEntity, req, now, b).exists()
+// IsExempt reports whether an entry of exempt matches the request, even if the request is also blocked. m is as for
+// [Lists.Match].
+func (s Lists) IsExempt(req *limit.Request, now time.Time, m *match.Matches) bool {
+	return s.searchList(schema.ExemptEntity, req, now, m).exists()
 }
 
 // search is the state of one search in one list.
 type search struct {
-	match.Buffers
-	lists   Lists
-	req     limit.Request // with a pointer, the call of Accounts would move every request to the heap
-	blocked bool          // the list is blocked, so a doubt counts as a match
-	now     time.Time
-	found   hit
+	lists    Lists
+	req      *limit.Request
+	customer *customer.Customer // of req, or of its Client
+	blocked  bool               // the list is blocked, so a doubt counts as a match
+	now      time.Time
+	found    hit
 
-	hashed      []byte // see hashedKey
+	route       *route.Route
 	routeParsed bool
 }
 
@@ -96,38 +100,41 @@ func (l *list) entryOf(m hit) schema.ListEntry {
 }
 
 // searchList returns the entry that ends last, of those that match the request by its Key or by its Client.
-func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.Time, b match.Buffers) hit {
-	if s.list(kind).len() == 0 {
+func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.Time, m *match.Matches) hit {
+	l := s.list(kind)
+	if l.len() == 0 {
 		return hit{}
 	}
-	found := s.improveMatch(hit{}, kind, req, nil, now, b)
+	q := search{lists: s, req: req, customer: &m.Customer, blocked: kind == schema.BlockedEntity, now: now, route: m.RouteBuffer()}
+	q.tryCustomer(l)
 	if clientOf(req) == "" {
-		return found
+		return q.found
 	}
 	own, from := asClient(req, kind)
-	var within []hit
+	client := customer.Customer{DistrustsKeys: m.Customer.DistrustsKeys}
+	s.Rules.Identify(&own, &client)
+	q.customer = &client
+	q.tryCustomer(l)
 	if isVisitorsNetwork(from) {
-		within = s.list(kind).within(from, now)
+		q.tryAll(l, l.within(from, now))
 	}
-	return s.improveMatch(found, kind, &own, within, now, b)
+	return q.found
 }
 
-// improveMatch returns the entry that ends last, of found and those that match the request by its Key. The networks
-// of the entries in within count as matching.
-func (s Lists) improveMatch(found hit, kind schema.EntityKind, req *limit.Request, within []hit, now time.Time, b match.Buffers) hit {
-	l := s.list(kind)
-	q := search{Buffers: b, lists: s, req: *req, blocked: kind == schema.BlockedEntity, now: now, found: found}
-	usesAddress := q.blocked || !req.UnverifiedIP
-	usesKey := q.blocked || !customer.HasUnverifiedKey(req)
+// tryCustomer tries the entries that may match the customer.
+func (q *search) tryCustomer(l *list) {
+	c := q.customer
+	usesAddress := q.blocked || !c.UnverifiedIP
+	usesKey := c.Key != "" && (q.blocked || !c.HasUnverifiedKey)
 	if usesAddress && (l.hosts > 0 || l.byNetwork.table != nil || l.table.rows != nil) {
 		q.tryAddresses(l)
 	}
 	if usesKey && l.byClient.Len() > 0 {
 		q.try(l, l.byClient.Get(q.ownKey()))
 		if l.hidden > 0 {
-			q.try(l, l.byClient.Get(string(q.Names.Hidden(req.Key))))
+			q.try(l, l.byClient.Get(string(c.Hidden())))
 		}
-		if hashed := q.hashedKey(); hashed != nil {
+		if hashed := c.Hashed(); hashed != nil {
 			q.try(l, l.byClient.Get(string(hashed)))
 		}
 	}
@@ -138,20 +145,19 @@ func (s Lists) improveMatch(found hit, kind schema.EntityKind, req *limit.Reques
 		q.try(l, l.byAccount.Get(q.findAccount()))
 	}
 	q.try(l, l.byRoute)
-	q.tryAll(l, within)
-	return q.found
 }
 
 // tryAddresses tries the request's address, and the address in its key. A key never makes a request exempt if
 // the request comes from another address, or if the key is a secret that only looks like an address.
 func (q *search) tryAddresses(l *list) {
-	if q.req.IP.IsValid() {
-		q.tryAddress(l, q.lists.prefix().SourceAddress(&q.req))
+	c := q.customer
+	if c.IP.IsValid() {
+		q.tryAddress(l, c.SourceAddress())
 	}
-	if !q.blocked && (q.req.IP.IsValid() || q.req.Secret) {
+	if !q.blocked && (c.IP.IsValid() || c.Secret) {
 		return
 	}
-	if addr, ok := q.lists.prefix().OtherKeyAddress(&q.req); ok {
+	if addr, ok := c.OtherKeyAddress(); ok {
 		q.tryAddress(l, addr)
 	}
 }
@@ -213,11 +219,11 @@ func (q *search) tryClientRows(l *list) {
 		q.tryRow(l, row)
 	}
 	if index.hidden > 0 {
-		if row, ok := byClient[string(q.Names.Hidden(q.req.Key))]; ok {
+		if row, ok := byClient[string(q.customer.Hidden())]; ok {
 			q.tryRow(l, row)
 		}
 	}
-	if row, ok := byClient[string(q.hashedKey())]; ok {
+	if row, ok := byClient[string(q.customer.Hashed())]; ok {
 		q.tryRow(l, row)
 	}
 }
@@ -249,42 +255,32 @@ func (q *search) matchesClient(client string) bool {
 		return true
 	}
 	if keyname.IsHidden(client) {
-		return client == string(q.Names.Hidden(q.req.Key))
+		return client == string(q.customer.Hidden())
 	}
-	return client == string(q.hashedKey())
+	return client == string(q.customer.Hashed())
 }
 
-// ownKey is like [customer.KeyNames.Own], but lets a ban match any key as it was sent.
+// ownKey is like [customer.Customer.Own], but lets a ban match any key as it was sent.
 func (q *search) ownKey() string {
 	if q.blocked {
-		return q.req.Key
+		return q.customer.Key
 	}
-	return q.Names.Own(&q.req)
+	return q.customer.Own()
 }
 
 func (q *search) matchesAccount(account string) bool {
 	return account == "" || account == q.findAccount()
 }
 
-// findAccount returns the request's account, or "".
+// findAccount returns the customer's account, or "". For a ban, an unverified address leads to its entry too.
 func (q *search) findAccount() string {
-	var hashed []byte
-	if q.req.Secret {
-		hashed = q.hashedKey()
+	c := q.customer
+	if q.blocked && c.HasUnverifiedKey {
+		verified := c.Verified()
+		c = &verified
 	}
-	req := q.req
-	if q.blocked {
-		req.UnverifiedIP = false
-	}
-	return q.lists.Rules.FindAccount(req, hashed, q.Names)
-}
-
-// hashedKey returns the hash of the request's key, or nil if names are not hashed.
-func (q *search) hashedKey() []byte {
-	if q.hashed == nil && q.lists.Rules.Keys().Namer != nil && q.req.Key != "" {
-		q.hashed = q.Names.Hashed(q.lists.Rules.Keys().Namer, q.req.Key)
-	}
-	return q.hashed
+	q.lists.Rules.Resolve(c)
+	return c.Account
 }
 
 // matchesRoute reports whether the request's route matches a pattern. Servers may read a path in several
@@ -295,7 +291,7 @@ func (q *search) matchesRoute(p *pattern) bool {
 	if p.kind == route.AnyRoute {
 		return true
 	}
-	rt := q.Route
+	rt := q.route
 	if !q.routeParsed {
 		q.routeParsed = true
 		rt.Parse(q.req.Route, q.lists.Rules.IgnoresPathCase())

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -19,26 +18,7 @@ func (p *plan) countsByAccount() bool {
 
 // AccountOf returns the request's account: the one in its client's entry, or else the one in its attributes. It
 // returns "" if there is none.
-func (s *Table) AccountOf(req *limit.Request) string {
-	var names customer.KeyNames
-	return s.FindAccount(*req, s.dir.keys.Namer.HashedName(req, &names), &names)
-}
-
-// accountOfEntry is like accountOf, for a result of findClient.
-func accountOfEntry(req *limit.Request, client *customerEntry) string {
-	if client != nil && client.Account != "" {
-		return client.Account
-	}
-	return accountOf(req, nil)
-}
-
-// accountOf is AccountOf for a client whose entry is known. The entry is nil if there is none.
-func accountOf(req *limit.Request, client *entity) string {
-	if client != nil && client.hasAccount {
-		return client.account
-	}
-	return req.Attributes[limit.AccountAttribute]
-}
+func (s *Table) AccountOf(req *limit.Request) string { return s.CustomerOf(req).Account }
 
 // OfAccount reports whether the Winner's counter belongs to an account, whose keys share it.
 func (w *Winner) OfAccount() bool { return w.ofAccount }

@@ -125,9 +125,14 @@ func (s *Table) matchCaller(req *limit.Request, m *Matches) error {
 		compile = func(l limit.CallerLimit, _ string) (*CallerRule, error) { return CompileCallerLimit(l) }
 	}
 	own := req.Limit
+	isClaimedKey := req.Claimed && !customer.IsAnonymous(req)
+	var client *customerEntry
+	if isClaimedKey || s.takesBillingDay(own) { // nothing else depends on the entry
+		client = s.dir.resolve(&m.Customer)
+	}
 	if s.takesBillingDay(own) {
 		withDay := *own
-		withDay.BillingDay = int64(s.dir.billingDayOfKey(req, &m.names))
+		withDay.BillingDay = int64(s.dir.billingDayOfKey(&m.Customer, client))
 		own = &withDay
 	}
 	c, err := compile(*own, req.Key)
@@ -140,11 +145,13 @@ func (s *Table) matchCaller(req *limit.Request, m *Matches) error {
 	only.raises = s.raises
 	only.period = s.period
 	plain := withoutLimit(req)
-	plain.Claimed = req.Claimed && (customer.IsAnonymous(req) || s.ClientEntryOf(req) == "") // a listed key is not fake
+	if isClaimedKey && client != nil { // a listed key is not fake
+		plain.Claimed = false
+	}
 	if plain.Claimed {
 		only.tiers.defaultTier.origin = c.claimedOrigin()
 	}
-	if err := only.matchRules(&plain, m); err != nil {
+	if err := only.matchRules(&plain, nil, m); err != nil {
 		return err
 	}
 	if s.raises != nil {
@@ -191,15 +198,13 @@ func (s *Table) takesBillingDay(l *limit.CallerLimit) bool {
 	return l.Calendar == limit.CalendarMonth && l.BillingDay == 0 && s.hasOverrides
 }
 
-// billingDayOfKey returns the billing day that the rules have for a request's key, or 0.
+// billingDayOfKey returns the billing day that the rules have for the key of a resolved customer, or 0.
 //
 // A limit in code counts by key. So an account's day applies only if the request says that the key is that account.
 // An equal name is not enough, because user 42 may have nothing to do with account 42.
-func (d *directory) billingDayOfKey(req *limit.Request, names *customer.KeyNames) uint8 {
-	names.HasHiddenEntry = false
-	client, _ := d.findClient(req, d.keys.Namer.HashedName(req, names), names)
-	if accountOfEntry(req, client) == req.Key {
-		account := d.accounts.termsOf(req.Key)
+func (d *directory) billingDayOfKey(c *customer.Customer, client *customerEntry) uint8 {
+	if c.Account == c.Key {
+		account := d.accounts.termsOf(c.Key)
 		if account != nil && account.billingDay != 0 {
 			return account.billingDay
 		}

@@ -5,9 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Description describes the entry of a client or an account.
@@ -52,11 +50,6 @@ func (s *Table) DescribeCustomer(name schema.EntityName) (Description, bool) {
 		return Description{}, false
 	}
 	return all.describe(name.Name, entry), true
-}
-
-// ClientEntryOf returns the name of the client's entry that applies to a request, or "" if there is none.
-func (s *Table) ClientEntryOf(req *limit.Request) string {
-	return s.dir.clientEntry(req, s.dir.keys.Namer.HashedName(req, new(customer.KeyNames)))
 }
 
 func (c *customers) describe(name string, entry *customerEntry) Description {

@@ -19,36 +19,68 @@ type directory struct {
 	hiddenClients     int // how many clients have hidden names
 }
 
-// findClient returns the entry of the request's client, or nil. If the entry is under another name of the key, it also
-// returns that name. hashed is the hash of a secret key, and nil for any other key.
-func (d *directory) findClient(req *limit.Request, hashed []byte, names *customer.KeyNames) (found *customerEntry, alias []byte) {
-	if d.choosesAddressEntry(req) {
+// Identify makes c the customer of a request. [Table.Match] does that for the Customer of its Matches.
+func (s *Table) Identify(req *limit.Request, c *customer.Customer) { s.dir.identify(req, c) }
+
+func (d *directory) identify(req *limit.Request, c *customer.Customer) {
+	c.Reset(req, d.keys.Namer, d.networks.prefix)
+}
+
+// Resolve gives an identified customer the account in its entry, unless it is resolved already.
+func (s *Table) Resolve(c *customer.Customer) {
+	if !c.IsResolved {
+		s.dir.resolve(c)
+	}
+}
+
+// CustomerOf returns the resolved customer of a request.
+func (s *Table) CustomerOf(req *limit.Request) *customer.Customer {
+	c := new(customer.Customer)
+	s.Identify(req, c)
+	s.Resolve(c)
+	return c
+}
+
+// resolve returns the customer's entry under clients, or nil, and gives the customer the account in that entry.
+func (d *directory) resolve(c *customer.Customer) (found *customerEntry) {
+	if d.keys.Namer == nil && len(d.networks.lengths) == 0 && d.hiddenClients == 0 { // saves a call in most checks
+		found = d.clients.table.Find(c.Key)
+	} else {
+		found, _ = d.findClient(c)
+	}
+	if found != nil && found.Account != "" {
+		c.Account = found.Account
+	}
+	c.IsResolved = true
+	return found
+}
+
+// findClient returns the customer's entry, or nil. If the entry is under another name of the key, it also returns that name.
+func (d *directory) findClient(c *customer.Customer) (found *customerEntry, alias []byte) {
+	if d.choosesAddressEntry(c) {
 		return nil, nil
 	}
 	table := &d.clients.table
-	if hashed != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		if found = table.Find(string(hashed)); found != nil {
-			return found, hashed
+	if c.Secret && d.keys.Namer != nil { // it comes first: the entry is meant for those who say that the key is a secret
+		if found = table.Find(string(c.Hashed())); found != nil {
+			return found, c.Hashed()
 		}
 	}
 	if d.hiddenClients > 0 {
-		alias = names.Hidden(req.Key)
-		found = table.Find(string(alias))
-		names.HasHiddenEntry = found != nil
-		if found != nil {
-			return found, alias
+		if found = table.Find(string(c.Hidden())); found != nil {
+			c.HasHiddenEntry = true
+			return found, c.Hidden()
 		}
 	}
-	if found = table.Find(names.Own(req)); found != nil {
+	if found = table.Find(c.Own()); found != nil {
 		return found, nil
 	}
-	if hashed == nil && d.mayHaveHashedEntry(req.Key) {
-		alias = names.Hashed(d.keys.Namer, req.Key)
-		if found = table.Find(string(alias)); found != nil {
-			return found, alias
+	if !c.Secret && d.mayHaveHashedEntry(c.Key) {
+		if found = table.Find(string(c.Hashed())); found != nil {
+			return found, c.Hashed()
 		}
 	}
-	if id, inNetwork := d.networks.find(req); inNetwork {
+	if id, inNetwork := d.networks.find(c); inNetwork {
 		found = table.Find(id)
 	}
 	return found, nil
@@ -60,24 +92,21 @@ func (d *directory) mayHaveHashedEntry(key string) bool {
 	return d.keys.Namer != nil && d.clients.table.Len() > 0 && key != "" && !strings.HasPrefix(key, customer.HashedPrefix)
 }
 
-// clientEntry returns the id of the entry that findClient finds, or "".
-func (d *directory) clientEntry(req *limit.Request, hashed []byte) string {
-	var names customer.KeyNames
-	found, alias := d.findClient(req, hashed, &names)
+// ClientEntryOf returns the name of the client's entry that applies to a request, or "" if there is none.
+func (s *Table) ClientEntryOf(req *limit.Request) string { return s.dir.clientEntry(req) }
+
+func (d *directory) clientEntry(req *limit.Request) string {
+	var c customer.Customer
+	d.identify(req, &c)
+	found, alias := d.findClient(&c)
 	switch {
 	case found == nil || alias != nil:
 		return string(alias)
-	case d.clients.has(names.Own(req)):
-		return req.Key
+	case d.clients.has(c.Own()):
+		return c.Key
 	}
-	id, _ := d.networks.find(req)
+	id, _ := d.networks.find(&c)
 	return id
-}
-
-// FindAccount returns the account in the entry of the request's client, or else the one in its attributes, or "".
-func (s *Table) FindAccount(req limit.Request, hashed []byte, names *customer.KeyNames) string {
-	client, _ := s.dir.findClient(&req, hashed, names)
-	return accountOfEntry(&req, client)
 }
 
 // HasAccount reports whether an account has an entry.
@@ -85,7 +114,7 @@ func (s *Table) HasAccount(name string) bool { return s.dir.accounts.has(name) }
 
 // clientNamed returns the entry of a client as a counter names it.
 func (d *directory) clientNamed(name string, idsByHash map[string]string) entity {
-	entry := d.clientEntry(&limit.Request{Key: name}, nil)
+	entry := d.clientEntry(&limit.Request{Key: name})
 	if entry == "" {
 		entry = idsByHash[name]
 	}

@@ -82,11 +82,14 @@ func (s *Table) TierOfRaise(r schema.Raise) string {
 }
 
 // Search is Match without the shortcut for one limit per key.
-func (s *Table) Search(req *limit.Request, m *Matches) error { return s.match(req, m, nil, nil) }
+func (s *Table) Search(req *limit.Request, m *Matches) error {
+	s.Identify(req, &m.Customer)
+	return s.matchRules(req, s.dir.resolve(&m.Customer), m)
+}
 
 // SingleEntities returns how many entities of a request have the shortcut for a single rule.
 func (s *Table) SingleEntities(req *limit.Request) (n int) {
-	client, tier, standard, _ := s.lookup(req, nil, new(Matches))
+	client, tier, standard, _ := s.lookup(req, s.dir.resolve(s.CustomerOf(req)), new(Matches))
 	for _, e := range []*entity{client, tier, standard} {
 		if e != nil && e.single {
 			n++

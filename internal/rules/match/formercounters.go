@@ -52,10 +52,10 @@ func (s *Table) longestLifetime(r *algorithm.Rule) time.Duration {
 
 // addFormerCounters adds the winners under their former names, up to the most limits that one request
 // may have. The names of the client and of its tier come first.
-func (q *search) addFormerCounters(s *Table, hashed []byte) {
+func (q *search) addFormerCounters(s *Table) {
 	current := len(q.m.Winners)
 	if s.former.AnyOfClients() {
-		q.addFormer(current, s.former.Of(schema.EntityName{Kind: schema.ClientEntity, Name: s.dir.clientEntry(q.req, hashed)}))
+		q.addFormer(current, s.former.Of(schema.EntityName{Kind: schema.ClientEntity, Name: s.ClientEntryOf(q.req)}))
 	}
 	if len(s.former.OfTiers()) == 0 {
 		return

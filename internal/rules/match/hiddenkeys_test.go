@@ -91,8 +91,8 @@ func TestHiddenEntriesCostNoAllocation(t *testing.T) {
 	req, now := limit.Request{Key: "sk_raised", Secret: true}, time.Now()
 	var m Matches
 	allocations := testing.AllocsPerRun(100, func() {
-		hidden.Lists().Match(&req, now, m.Buffers())
 		_ = hidden.Match(&req, &m)
+		hidden.Lists().Match(&req, now, &m)
 	})
 	if allocations > 0 {
 		t.Errorf("a check allocates %v times", allocations)
@@ -107,8 +107,8 @@ func BenchmarkHiddenEntries(b *testing.B) {
 			now := time.Now()
 			var m Matches
 			for i := 0; b.Loop(); i++ {
-				set.Lists().Match(&requests[i%2], now, m.Buffers())
 				_ = set.Match(&requests[i%2], &m)
+				set.Lists().Match(&requests[i%2], now, &m)
 			}
 		})
 	}

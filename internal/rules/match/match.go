@@ -28,20 +28,19 @@ type dimensionMask uint32
 // If the request has its own Limit, that limit takes the place of the rules. A request for an account as a whole
 // gets only the limits that count by account; see [limit.ForAccount].
 func (s *Table) Match(req *limit.Request, m *Matches) error {
+	s.Identify(req, &m.Customer)
 	switch {
 	case req.Preflight:
 		return s.matchPreflight(req, m)
 	case req.Limit != nil:
 		return s.matchCaller(req, m)
 	case req.Key == "":
-		return s.match(req, m, nil, nil)
-	case req.Secret:
-		return s.matchRules(req, m)
-	case req.Tier == "" && !req.Claimed && s.hasOneLimitPerKey() && (!s.usesAccounts || len(req.Attributes) == 0):
+		return s.match(req, &m.Customer, nil, nil, m)
+	case req.Tier == "" && !req.Secret && !req.Claimed && s.hasOneLimitPerKey() && (!s.usesAccounts || len(req.Attributes) == 0):
 		s.matchDefault(req.Key, m)
 		return nil
 	}
-	return s.match(req, m, nil, nil)
+	return s.matchRules(req, s.dir.resolve(&m.Customer), m)
 }
 
 // hasOneLimitPerKey reports whether every request without a tier gets the same single limit, counted
@@ -63,41 +62,40 @@ func (s *Table) matchDefault(key string, m *Matches) {
 	m.Winners[0].Counter = slices.Clip(m.counterNames)
 }
 
-// matchRules is Match for a request without its own limit.
-func (s *Table) matchRules(req *limit.Request, m *Matches) error {
+// matchRules is Match for a request without its own limit. entry is that of m.Customer, or nil.
+func (s *Table) matchRules(req *limit.Request, entry *customerEntry, m *Matches) error {
 	if !req.Secret || s.dir.keys.Namer == nil {
-		return s.match(req, m, nil, nil)
+		return s.match(req, &m.Customer, entry, nil, m)
 	}
-	m.hashed = s.dir.keys.Namer.AppendHash(m.hashed[:0], req.Key)
-	if err := s.matchHashed(req, m); err != nil {
+	if err := s.matchHashed(req, entry, m); err != nil {
 		return err
 	}
-	return s.matchFormer(req, m)
+	return s.matchFormer(req, entry, m)
 }
 
-// matchHashed is Match for a client whose hashed name is m.hashed.
-func (s *Table) matchHashed(req *limit.Request, m *Matches) error {
+// matchHashed is matchRules for a client that is counted by its hashed name.
+func (s *Table) matchHashed(req *limit.Request, entry *customerEntry, m *Matches) error {
+	c := &m.Customer
 	if s.Names() == customer.HashedNames {
-		return s.match(req, m, m.hashed, m.hashed)
+		return s.match(req, c, entry, c.Hashed(), m)
 	}
-	if err := s.match(req, m, m.hashed, nil); err != nil {
+	if err := s.match(req, c, entry, nil, m); err != nil {
 		return err
 	}
 	if m.renamed == nil {
 		m.renamed = new(Matches)
 	}
-	if err := s.match(req, m.renamed, m.hashed, m.hashed); err != nil {
+	if err := s.match(req, c, entry, c.Hashed(), m.renamed); err != nil {
 		return err
 	}
 	m.addRenamed()
 	return nil
 }
 
-// match is Match for a client that may also have its entry under a hashed name, and that is counted
-// by the given name; nil: by its key.
-func (s *Table) match(req *limit.Request, m *Matches, hashed, name []byte) error {
+// match is Match for a customer with this entry, which may be nil. It is counted by the given name; nil: by its key.
+func (s *Table) match(req *limit.Request, c *customer.Customer, entry *customerEntry, name []byte, m *Matches) error {
 	m.Winners, m.counterNames, m.candidates = m.Winners[:0], m.counterNames[:0], m.candidates[:0]
-	client, tier, defaultTier, err := s.lookup(req, hashed, m)
+	client, tier, defaultTier, err := s.lookup(req, entry, m)
 	if err != nil {
 		return err
 	}
@@ -107,7 +105,7 @@ func (s *Table) match(req *limit.Request, m *Matches, hashed, name []byte) error
 	q.m = m
 	q.ignoreCase = s.ignoreCase
 	if s.usesAccounts || req.Key == "" {
-		q.account = accountOf(req, client)
+		q.account = c.Account
 	}
 	if q.account != "" {
 		if err := s.searchWithAccount(&q, client, tier, defaultTier); err != nil {
@@ -132,39 +130,31 @@ func (s *Table) match(req *limit.Request, m *Matches, hashed, name []byte) error
 		s.tiers.applyTerms(client.terms, m.Winners)
 	}
 	if s.raises != nil {
-		q.applyRaises(s.raisesToApply(), hashed)
+		m.applyRaises(s.raisesToApply().ForCheck(c))
 	}
 	if s.sharing {
 		m.chargeOnce()
-		q.addFormerCounters(s, hashed)
+		q.addFormerCounters(s)
 	}
 	if req.Claimed && req.IP.IsValid() && (client == nil || customer.IsAnonymous(req)) { // a listed key is not fake
 		m.addAddressLimits(req.IP)
 	}
-	if req.UnverifiedIP && s.dir.choosesAddressEntry(req) {
-		return s.addUnverifiedEntry(req, m, hashed, name)
+	if c.UnverifiedIP && s.dir.choosesAddressEntry(c) {
+		return s.addUnverifiedEntry(req, c, name, m)
 	}
 	return nil
 }
 
 // lookup returns the entities whose rules a request is searched in; nil for each that
-// does not exist. It copies the client and the tier to m. The client's entry may have the
-// hashed name, if there is one.
-func (s *Table) lookup(req *limit.Request, hashed []byte, m *Matches) (client, tier, defaultTier *entity, err error) {
+// does not exist. It copies the client and the tier to m.
+func (s *Table) lookup(req *limit.Request, entry *customerEntry, m *Matches) (client, tier, defaultTier *entity, err error) {
 	own := &m.entities
 	if s.tiers.defaultTier.exists() {
 		defaultTier = &s.tiers.defaultTier
 	}
-	var found *customerEntry
-	m.names.HasHiddenEntry = false
-	if s.dir.keys.Namer == nil && len(s.dir.networks.lengths) == 0 && s.dir.hiddenClients == 0 { // saves a call in most checks
-		found = s.dir.clients.table.Find(req.Key)
-	} else {
-		found, _ = s.dir.findClient(req, hashed, &m.names)
-	}
-	if found != nil {
+	if entry != nil {
 		client = &own[0]
-		s.dir.clients.load(client, found)
+		s.dir.clients.load(client, entry)
 	}
 	var e entity
 	switch {

@@ -3,7 +3,6 @@ package match
 import (
 	"bytes"
 
-	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -62,13 +61,15 @@ func (m *Matches) addDistinct(winners []Winner, seen map[[2]string]bool) {
 // sampleRoutes returns routes such that each of the client's rules that applies on any route also
 // applies on one of them.
 func (s *Table) sampleRoutes(req *limit.Request) ([]string, error) {
-	client, tier, defaultTier, err := s.lookup(req, s.dir.keys.Namer.HashedName(req, new(customer.KeyNames)), new(Matches))
+	var m Matches
+	s.Identify(req, &m.Customer)
+	client, tier, defaultTier, err := s.lookup(req, s.dir.resolve(&m.Customer), &m)
 	if err != nil {
 		return nil, err
 	}
 	var patterns []string
 	canApply := false
-	for _, e := range s.stepsFor(req, accountOf(req, client), client, tier, defaultTier, new(Matches)) {
+	for _, e := range s.stepsFor(req, m.Customer.Account, client, tier, defaultTier, &m) {
 		if e.entity == nil {
 			continue
 		}

@@ -48,22 +48,23 @@ type Matches struct {
 	// Winners are sorted by precedence level, most specific first, and then in file order. Limits that
 	// apply only under another interpretation of the path come last.
 	Winners []Winner
+	// Customer is whom the request is for.
+	Customer customer.Customer
 	// CompileLimit, if not nil, replaces [CompileCallerLimit] for requests that have their own limit. It can
 	// cache the results, refuse limits, and round up a window that starts at the first request.
 	CompileLimit func(l limit.CallerLimit, key string) (*CallerRule, error)
 
-	counterNames []byte            // buffer for the winners' counter names
-	hashed       []byte            // the hashed name of a client whose key is a secret
-	names        customer.KeyNames // by which the client's entries are found
-	renamed      *Matches          // the same limits under that name, if the client is counted by both; else nil
-	former       *Matches          // room for the same limits under a former name
-	withEntry    *Matches          // room for the limits of an unverified address's entry
-	entities     [2]entity         // copies of the client and the tier
-	accountTier  entity            // a copy of the account's tier
-	route        route.Route       // the parsed route, if a rule needed it
-	candidates   []*rule           // the rules that could apply, in the order of their precedence
-	chosen       []*rule           // those of one level that do apply
-	sampling     bool              // the route is a sample of MatchAll, not the request's own
+	counterNames []byte      // buffer for the winners' counter names
+	formerName   []byte      // buffer for the hashed name of the client in a former cluster
+	renamed      *Matches    // the same limits under the hashed name, if the client is counted by both; else nil
+	former       *Matches    // room for the same limits under a former name
+	withEntry    *Matches    // room for the limits of an unverified address's entry
+	entities     [2]entity   // copies of the client and the tier
+	accountTier  entity      // a copy of the account's tier
+	route        route.Route // the parsed route, if a rule needed it
+	candidates   []*rule     // the rules that could apply, in the order of their precedence
+	chosen       []*rule     // those of one level that do apply
+	sampling     bool        // the route is a sample of MatchAll, not the request's own
 }
 
 // Forget drops all references to rules and to the request, and keeps the buffers. Otherwise
@@ -87,6 +88,7 @@ func (m *Matches) Forget() {
 		m.accountTier = entity{}
 	}
 	m.route.Forget()
+	m.Customer.Forget()
 	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]
 	if m.former != nil {
 		m.former.Forget()
@@ -108,29 +110,21 @@ func (m *Matches) keep(names []byte) counter.Name {
 
 // Spell gives the winners of a request with this key the names that the cluster stores.
 func (m *Matches) Spell(key string, spelling counter.Spelling) {
+	var hashed []byte
+	if spelling == counter.Linked {
+		hashed = m.Customer.Hashed()
+	}
 	for i := range m.Winners {
 		w := &m.Winners[i]
-		names, hasKey := w.Counter.AppendForKey(m.counterNames, key, spelling, m.hashed)
+		names, hasKey := w.Counter.AppendForKey(m.counterNames, key, spelling, hashed)
 		if hasKey {
 			w.Counter = m.keep(names)
 		}
 	}
 }
 
-// DistrustKeys says that m is for checks; see [customer.KeyNames].
-func (m *Matches) DistrustKeys() { m.names.DistrustsKeys = true }
-
-// HasHiddenEntry reports whether the client of the latest match has its entry under its hidden name.
-func (m *Matches) HasHiddenEntry() bool { return m.names.HasHiddenEntry }
-
-// Buffers is the memory that a search in the lists needs. Reuse it to avoid allocations.
-type Buffers struct {
-	Names *customer.KeyNames
-	Route *route.Route
-}
-
-// Buffers lends the memory of m to a search in the lists, which leaves the Winners alone.
-func (m *Matches) Buffers() Buffers { return Buffers{Names: &m.names, Route: &m.route} }
+// RouteBuffer lends the memory for a parsed route to a search in the lists.
+func (m *Matches) RouteBuffer() *route.Route { return &m.route }
 
 // Sharing says which clients use a counter together.
 type Sharing uint8

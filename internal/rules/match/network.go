@@ -11,7 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // networks finds clients whose id is an address or a network. Keys contain only a prefix of
@@ -192,12 +191,12 @@ func (n *networks) parse(id string) (netip.Prefix, bool) {
 	return n.prefix.Widen(p), ok
 }
 
-// find returns the entry for the address in a request's key, the smallest network first.
-func (n *networks) find(req *limit.Request) (id string, ok bool) {
+// find returns the entry for the address in a customer's key, the smallest network first.
+func (n *networks) find(c *customer.Customer) (id string, ok bool) {
 	if len(n.lengths) == 0 {
 		return "", false
 	}
-	addr, ok := n.prefix.KeyAddress(req)
+	addr, ok := c.KeyAddress()
 	for _, length := range n.lengths {
 		if !ok || length > addr.BitLen() {
 			continue

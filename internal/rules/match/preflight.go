@@ -43,7 +43,7 @@ func (s *Table) matchPreflight(req *limit.Request, m *Matches) error {
 	if req.Limit != nil {
 		err = s.matchCaller(req, m)
 	} else {
-		err = s.matchRules(req, m)
+		err = s.matchRules(req, s.dir.resolve(&m.Customer), m)
 	}
 	if err != nil {
 		return err

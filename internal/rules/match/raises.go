@@ -21,13 +21,12 @@ func (s *Table) raisesToApply() raises.Raises {
 }
 
 // applyRaises replaces the rules of the winners with the customers' raised versions. The counters stay.
-func (q *search) applyRaises(r raises.Raises, hashed []byte) {
-	found := r.ForCheck(q.req, hashed, q.account, &q.m.names)
+func (m *Matches) applyRaises(found raises.Found) {
 	if found.IsEmpty() {
 		return
 	}
-	for i := range q.m.Winners {
-		w := &q.m.Winners[i]
+	for i := range m.Winners {
+		w := &m.Winners[i]
 		if raised := found.Apply(w.Counter, w.Rule); raised != w.Rule {
 			w.Rule = raised
 			w.byAddress = nil // the tier's backstop would cap the raise

@@ -35,7 +35,7 @@ func addRaise(set *Set, r Raise) {
 func TestChangingRaisesEqualsAddingThemAtOnce(t *testing.T) {
 	observe := func(s *Set) []any {
 		now := raiseEnd.Add(time.Hour)
-		return []any{maps.Collect(s.Raises().All()), s.Raises().Any(), s.Raises().OfRequest(&limit.Request{Key: "ann"}, ""), s.Raises().Ends().Remaining(now).Count, s.PeriodAround(now)}
+		return []any{maps.Collect(s.Raises().All()), s.Raises().Any(), s.Raises().OfCustomer(s.CustomerOf(&limit.Request{Key: "ann"})), s.Raises().Ends().Remaining(now).Count, s.PeriodAround(now)}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		set, bodies := new(Set), map[EntityName][]byte{}

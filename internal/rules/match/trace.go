@@ -17,14 +17,15 @@ func (s *Table) Trace(req *limit.Request) (plan trace.Plan, readings [][]trace.F
 	if req.Limit != nil {
 		return traceCaller(req)
 	}
-	hashed := s.dir.keys.Namer.HashedName(req, new(customer.KeyNames))
-	client, tier, defaultTier, err := s.lookup(req, hashed, new(Matches))
+	m := new(Matches)
+	s.Identify(req, &m.Customer)
+	client, tier, defaultTier, err := s.lookup(req, s.dir.resolve(&m.Customer), m)
 	if err != nil {
 		return plan, nil, err
 	}
-	t := tracer{set: s, search: search{req: req, account: accountOf(req, client), m: new(Matches), ignoreCase: s.ignoreCase, exhaustive: true}}
+	t := tracer{set: s, search: search{req: req, account: m.Customer.Account, m: m, ignoreCase: s.ignoreCase, exhaustive: true}}
 	t.steps = s.stepsFor(req, t.account, client, tier, defaultTier, t.m)
-	t.findPlan(hashed)
+	t.findPlan()
 	readings = append(readings, t.reading())
 	if t.routeParsed && t.m.route.Ambiguous {
 		return plan, nil, errAmbiguousPath()
@@ -58,7 +59,7 @@ type tracer struct {
 	levels []string // the name of each candidate's level
 }
 
-func (t *tracer) findPlan(hashed []byte) {
+func (t *tracer) findPlan() {
 	t.plan = trace.Plan{Tier: DefaultTier, Account: t.account}
 	if t.account != "" {
 		t.plan.AccountTier = DefaultTier
@@ -70,7 +71,7 @@ func (t *tracer) findPlan(hashed []byte) {
 		switch {
 		case e.entity == nil:
 		case e.client:
-			t.plan.Client = t.set.dir.clientEntry(t.req, hashed)
+			t.plan.Client = t.set.ClientEntryOf(t.req)
 			t.terms = e.terms
 		case k != accountTierStep && e.tierName() != DefaultTier:
 			t.plan.Tier = e.tierName()
@@ -210,6 +211,6 @@ func Lacks(c *trace.Rule, req *limit.Request) string {
 		p, _ := schema.ParseProperty(label) // no problem: the rule was compiled
 		counted.by = append(counted.by, p)
 	}
-	q := search{req: req, account: accountOf(req, nil)}
+	q := search{req: req, account: req.Attributes[limit.AccountAttribute]}
 	return q.firstMissing(counted)
 }

@@ -13,28 +13,30 @@ import (
 // that it has without the entry and those that it has with it.
 
 // choosesAddressEntry reports whether the client may have chosen its key to get the entry of an IP address or network.
-func (d *directory) choosesAddressEntry(req *limit.Request) bool {
+func (d *directory) choosesAddressEntry(c *customer.Customer) bool {
 	if len(d.networks.lengths) == 0 {
 		return false
 	}
-	if req.Claimed && req.Secret {
-		_, isNetwork := d.networks.parse(req.Key)
+	if c.Claimed && c.Secret {
+		_, isNetwork := d.networks.parse(c.Key)
 		return isNetwork
 	}
-	return customer.HasUnverifiedKey(req)
+	return c.HasUnverifiedKey
 }
 
 // addUnverifiedEntry adds the limits that the entry of the request's unverified address gives it, if there is such an entry.
 // Its arguments are those of match.
-func (s *Table) addUnverifiedEntry(req *limit.Request, m *Matches, hashed, name []byte) error {
-	verified := customer.AsVerified(req)
-	if found, _ := s.dir.findClient(&verified, hashed, &m.names); found == nil {
+func (s *Table) addUnverifiedEntry(req *limit.Request, c *customer.Customer, name []byte, m *Matches) error {
+	verified := c.Verified()
+	entry := s.dir.resolve(&verified)
+	if entry == nil {
 		return nil
 	}
+	c.HasHiddenEntry = verified.HasHiddenEntry
 	if m.withEntry == nil {
 		m.withEntry = new(Matches)
 	}
-	if err := s.match(&verified, m.withEntry, hashed, name); err != nil {
+	if err := s.match(req, &verified, entry, name, m.withEntry); err != nil {
 		return err
 	}
 	for _, w := range m.withEntry.Winners {
