@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
@@ -29,10 +27,10 @@ func openCluster(n *Node) (*merging.Cluster, error) {
 // clusterParts returns the parts of an assembled node that move with it to another cluster.
 func clusterParts(n *Node) merging.Parts {
 	return merging.Parts{
-		Roster:  knownMembers{n.roster, n.faults},
+		Roster:  n.roster,
 		Driver:  n.driver,
 		Router:  n.router,
-		Pool:    clusterPool{n},
+		Pool:    n.pool,
 		Records: clusterRecords{n.rules.Store(), n.rules},
 		Hasher:  clusterHasher{n.Book, n.namer},
 		Host:    clusterHost{n},
@@ -51,16 +49,8 @@ func openFiles(n *Node) *remember.Files {
 
 // fileParts returns the parts of an assembled node that know what it has to remember.
 func fileParts(n *Node) remember.Parts {
-	return remember.Parts{Roster: knownMembers{n.roster, n.faults}, Driver: n.driver, Birth: n.cluster.Birth}
+	return remember.Parts{Roster: n.roster, Driver: n.driver, Birth: n.cluster.Birth}
 }
-
-// knownMembers implements merging.Roster and remember.Roster.
-type knownMembers struct {
-	*roster.Roster
-	*roster.Faults
-}
-
-func (m knownMembers) Update(change func(*membership.Member)) error { return m.Gossip().Update(change) }
 
 // clusterRecords implements merging.Records.
 type clusterRecords struct {
@@ -72,18 +62,6 @@ type clusterRecords struct {
 type clusterHasher struct {
 	*rulebook.Book
 	*rules.Namer
-}
-
-// clusterPool implements merging.Pool.
-type clusterPool struct{ node *Node }
-
-func (p clusterPool) Peer(id membership.NodeID) forward.Peer { return p.node.pool.Peer(id) }
-
-func (p clusterPool) IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
-	defer cancel()
-	report, err := p.node.reportOf(ctx, m)
-	return err == nil && report.Listing.InPlace && report.Health.Ring == fmt.Sprintf("%016x", fingerprint)
 }
 
 // clusterHost implements merging.Host.
@@ -98,4 +76,11 @@ func (h clusterHost) BirthChanged()                  { h.node.files.Review() }
 func (h clusterHost) RehashShares(seed owner.Seed, since int64) {
 	wasReset := func(id owner.ID) bool { return h.node.table.ResetSince(id, since) }
 	h.node.fallback.Kept().Rehash(0, seed, wasReset)
+}
+
+func (h clusterHost) IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	defer cancel()
+	report, err := h.node.reportOf(ctx, m)
+	return err == nil && report.Listing.InPlace && report.Health.Ring == fmt.Sprintf("%016x", fingerprint)
 }

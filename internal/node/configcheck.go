@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/node/validate"
+	"github.com/ringlimit/ringlimit/internal/transport/trust"
 	"github.com/ringlimit/ringlimit/membership/gossip"
 )
 
@@ -199,8 +199,8 @@ func (c *Config) validSecrets() error {
 }
 
 func validSecrets(secrets [][]byte) error {
-	if len(secrets) > roster.MostSecrets {
-		return wrong("secret", "%d secrets are set; at most %d are accepted at once", len(secrets), roster.MostSecrets)
+	if len(secrets) > trust.Most {
+		return wrong("secret", "%d secrets are set; at most %d are accepted at once", len(secrets), trust.Most)
 	}
 	for _, secret := range secrets {
 		if len(secret) < minSecret {

@@ -45,7 +45,7 @@ func (n *Node) countLostRefund() { n.metrics.ForwardFailed(forward.LostRefund) }
 type holdHost struct{ node *Node }
 
 func (h holdHost) Self() membership.Member      { return h.node.me() }
-func (h holdHost) Members() []membership.Member { return h.node.faults.WithUnseen(h.node.Members()) }
+func (h holdHost) Members() []membership.Member { return h.node.roster.WithUnseen(h.node.Members()) }
 func (h holdHost) HasJoined() bool              { return h.node.joiner.Progress().State == joining.Serving }
 func (h holdHost) HasStopped() bool             { return h.node.life.State().Stopped() }
 

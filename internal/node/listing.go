@@ -116,7 +116,7 @@ func (c *listedCluster) Check() error {
 		return fmt.Errorf("this node does not serve: %w", err)
 	}
 	owners := 0
-	for _, m := range n.faults.WithUnseen(n.Members()) {
+	for _, m := range n.roster.WithUnseen(n.Members()) {
 		switch {
 		case m.Owns() && !n.cluster.InCluster(m):
 			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())

@@ -68,7 +68,7 @@ func takeCensus(ctx context.Context, n *Node) (*listing.Census, error) {
 	ctx, cancel := context.WithTimeout(ctx, reportTime+n.driver.Patience())
 	defer cancel()
 	census := &listing.Census{At: time.Now(), Expect: n.cfg.Expect, Restored: n.rules.LastRestore()}
-	members := slices.DeleteFunc(slices.Clone(n.faults.WithUnseen(n.Members())), func(m membership.Member) bool { return !m.Owner })
+	members := slices.DeleteFunc(slices.Clone(n.roster.WithUnseen(n.Members())), func(m membership.Member) bool { return !m.Owner })
 	answers := make([]listing.Answer, len(members))
 	errs := make([]error, len(members))
 	var asking sync.WaitGroup

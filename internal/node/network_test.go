@@ -96,7 +96,7 @@ func (c *faultyCluster) await(what string, within time.Duration, reached func() 
 
 func (c *faultyCluster) awaitSilent(node, count int) {
 	c.t.Helper()
-	c.await("the split wait begins", 30*time.Second, func() bool { return len(c.nodes[node].faults.Status().WaitsFor) == count })
+	c.await("the split wait begins", 30*time.Second, func() bool { return len(c.nodes[node].roster.Faults().WaitsFor) == count })
 	time.Sleep(2 * time.Second)
 }
 

@@ -65,7 +65,6 @@ type Node struct {
 	planner    *budget.Planner // tells table how much room to keep for a failure
 	alarm      *memoryAlarm    // says when table is full
 	driver     *driver.Driver
-	faults     *roster.Faults
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
 	holds      *holds.Service

@@ -101,7 +101,7 @@ func (n *Node) whyNotServing() error {
 	case n.life.State().Leaving():
 		return errors.New("draining")
 	case is.State == joining.Serving:
-		return n.faults.Serving()
+		return n.roster.Partitioned()
 	case n.joiner.IsKeptOut():
 		return keptOutError(is.Reason)
 	case is.State == joining.Sharing:
@@ -119,7 +119,7 @@ func (n *Node) whyNotReady() error {
 	}
 	err := n.whyNotServing()
 	if errors.Is(err, roster.ErrPartitioned) {
-		return n.faults.Ready()
+		return n.roster.Withdrawn()
 	}
 	return err
 }

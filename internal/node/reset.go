@@ -21,7 +21,7 @@ func (n *Node) forgetEverywhere(ctx context.Context, counters []algorithm.Charge
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))
 	defer cancel()
-	others := n.faults.WithUnseen(n.others())
+	others := n.roster.WithUnseen(n.others())
 	errs := each.AtOnce(others, func(m membership.Member) error { return n.pool.Forget(ctx, m, ids) })
 	for i, m := range others {
 		if errs[i] != nil {

@@ -81,12 +81,7 @@ type rulePeers struct{ node *Node }
 func (p rulePeers) Self() membership.Member { return p.node.me() }
 
 // Others implements live.Peers.
-func (p rulePeers) Others() []membership.Member {
-	if p.node.faults == nil { // the stored rules are loaded before the node has any peers
-		return nil
-	}
-	return p.node.faults.WithUnseen(p.node.others())
-}
+func (p rulePeers) Others() []membership.Member { return p.node.roster.WithUnseen(p.node.others()) }
 
 // Rules implements live.Peers.
 func (p rulePeers) Rules(ctx context.Context, from membership.Member, have *live.Store) ([]live.Entry, uint64, error) {
@@ -99,7 +94,7 @@ func (n *Node) announceRules(s membership.RulesSummary) {
 		n.hadOldNames = hasOldNames
 		n.cluster.ShowMembers() // publishes the ring; see namesLackUsage
 	}
-	if err := n.roster.Gossip().Update(func(m *membership.Member) { m.Rules = s }); err != nil {
+	if err := n.roster.Update(func(m *membership.Member) { m.Rules = s }); err != nil {
 		n.cfg.Logger.Debug("cannot announce the rule change to the other members", "error", err)
 	}
 }

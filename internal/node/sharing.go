@@ -6,7 +6,7 @@ type sharingNode struct{ node *Node }
 // Members implements sharers.Node.
 func (s sharingNode) Members() (members int, inSplitWait bool) {
 	n := s.node
-	return len(n.faults.WithMissing(n.Members()).Members), n.driver.Network().Waits()
+	return len(n.roster.WithMissing(n.Members()).Members), n.driver.Network().Waits()
 }
 
 // Expected implements sharers.Node.

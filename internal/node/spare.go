@@ -14,7 +14,7 @@ const spareTime = 5 * time.Second
 
 // stayingMembers returns the other members of this node's cluster that are not stopping.
 func (n *Node) stayingMembers() []membership.Member {
-	return slices.DeleteFunc(n.faults.WithUnseen(n.others()), func(m membership.Member) bool {
+	return slices.DeleteFunc(n.roster.WithUnseen(n.others()), func(m membership.Member) bool {
 		return m.State == membership.Draining || !n.cluster.InCluster(m) || n.driver.Draining(m)
 	})
 }

@@ -30,7 +30,7 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	for _, p := range n.driver.Partitions() {
 		owned[p.Owner]++
 	}
-	members := n.faults.WithUnseen(n.Members())
+	members := n.roster.WithUnseen(n.Members())
 	answers := make([]watch.Answer, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
@@ -128,7 +128,7 @@ func (n *Node) report() *watch.Report {
 	r.Health.RulesFileError = n.rules.FileError()
 	r.Health.Unauthorized = n.recorder.Unauthorized()
 	r.Health.CallerMistakes = n.recorder.CallerMistakes()
-	r.Health.Network = n.faults.Status()
+	r.Health.Network = n.roster.Faults()
 	r.Health.Waiting = n.waitingFor()
 	return r
 }

@@ -42,7 +42,6 @@ type Roster interface {
 	NextView() *membership.View
 	Others() []membership.Member
 	WithUnseen([]membership.Member) []membership.Member
-	// Update changes what gossip says of this node.
 	Update(func(*membership.Member)) error
 }
 
@@ -69,8 +68,6 @@ type Router interface {
 type Pool interface {
 	// Peer returns nil if the member's address is unknown.
 	Peer(membership.NodeID) forward.Peer
-	// IsInPlace reports whether a member has the ring with that fingerprint, and its Host.InPlace returns true.
-	IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool
 }
 
 // Records are the cluster records and naming keys that the members share with their rules. The methods are
@@ -96,6 +93,8 @@ type Host interface {
 	HasServed() bool
 	// InPlace reports whether the node has its partitions, and has passed on all other counters.
 	InPlace() bool
+	// IsInPlace reports whether a member has the ring with that fingerprint, and its InPlace returns true.
+	IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool
 	// RehashShares moves the counters of on_failure to a new seed, except those that were reset since the given time.
 	RehashShares(seed owner.Seed, since int64)
 	// RelocateHolds moves the holds to the current seed.

@@ -94,7 +94,7 @@ func (c *Cluster) isMerged(ctx context.Context, m *merge, inPlace map[membership
 		return false
 	}
 	for _, member := range c.mergingOwners(m) {
-		if inPlace[member.ID] != fingerprint && !c.parts.Pool.IsInPlace(ctx, member, fingerprint) {
+		if inPlace[member.ID] != fingerprint && !c.parts.Host.IsInPlace(ctx, member, fingerprint) {
 			return false
 		}
 		inPlace[member.ID] = fingerprint

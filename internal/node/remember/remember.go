@@ -2,7 +2,6 @@
 package remember
 
 import (
-	"context"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -39,7 +38,6 @@ type Roster interface {
 	Me() membership.Member
 	Members() []membership.Member
 	WithMissing([]membership.Member) membership.View
-	// Update changes what gossip says of this node.
 	Update(func(*membership.Member)) error
 }
 
@@ -57,8 +55,9 @@ type Files struct {
 
 	guard      hungdisk.Guard // makes every write
 	savedBirth live.Birth     // the cluster record in the data directory; only Run uses it
+	lastServed *sighting      // the last sighting made while the node served, or nil; only Run uses it
 
-	list         atomic.Pointer[bootstrap.List] // of members; see rememberer
+	list         atomic.Pointer[bootstrap.List] // of members
 	listing      sync.Mutex                     // held to change the list
 	listUnsaved  bool                           // the last write of the list failed; guarded by listing
 	listFinal    bool                           // other nodes have taken over, so the list no longer changes; guarded by listing
@@ -91,9 +90,6 @@ func (f *Files) List() *bootstrap.List { return f.list.Load() }
 
 // Review makes Run check whether the members or the cluster record have changed.
 func (f *Files) Review() { timing.Signal(f.listOutdated) }
-
-// Run writes each change until ctx ends.
-func (f *Files) Run(ctx context.Context) { (&rememberer{files: f}).run(ctx) }
 
 // RecordDeparture writes the last list of a node whose counters other nodes have taken over.
 func (f *Files) RecordDeparture() error {

@@ -19,11 +19,11 @@ var errReaddressing = errors.New("this node is changing its own address")
 // only then, because they are cached too. If the answer calls for another own address, lookup withholds it, so that no node
 // learns the old address meanwhile.
 func (r *Roster) lookup(ctx context.Context, name string) ([]string, error) {
-	found, err := r.cfg.Peers.Lookup(ctx, name)
-	if name != r.cfg.Peers.Name {
+	found, err := r.cfg.Lookup(ctx, name)
+	if name != r.cfg.JoinName {
 		return found, err
 	}
-	if r.cfg.Peers.Elastic && r.isStale(found) {
+	if r.cfg.Elastic && r.isStale(found) {
 		fresh := r.lookupSRV(ctx, name)
 		if len(fresh) > 0 {
 			found, err = slices.Concat(found, fresh), nil
@@ -47,7 +47,7 @@ var srvPrefixes = [...]string{"", "_tcp-gossip._tcp.", "_tcp-peer._tcp."}
 // left it in the cache, so lookupSRV also asks for the records under the next name.
 func (r *Roster) lookupSRV(ctx context.Context, name string) (addresses []string) {
 	for _, prefix := range srvPrefixes {
-		answer := r.cfg.Peers.LookupSRV(ctx, prefix+name)
+		answer := r.cfg.LookupSRV(ctx, prefix+name)
 		addresses = append(addresses, answer...)
 		if len(answer) == 0 || r.isListedIn(answer) {
 			break
@@ -77,7 +77,7 @@ func (r *Roster) isStale(answer []string) bool {
 // Sight returns what the node knows about the instances that DNS lists.
 func (r *Roster) Sight() *discovery.Sight {
 	g := r.gossip.Load()
-	sight := &discovery.Sight{Name: r.cfg.Peers.Name, Search: g.Search(), Forwarder: !r.self.Owner}
+	sight := &discovery.Sight{Name: r.cfg.JoinName, Search: g.Search(), Forwarder: !r.self.Owner}
 	sight.Self, _ = netip.ParseAddrPort(g.Addr()) // a node of an elastic cluster has ports
 	others := r.OtherInstances()
 	if !r.self.Owner {

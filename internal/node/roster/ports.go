@@ -10,29 +10,29 @@ import (
 
 // OpenPeerPort listens on the peer port, unless the node has no ports.
 func (r *Roster) OpenPeerPort() error {
-	if r.cfg.Ports == nil {
+	if r.cfg.NoPorts {
 		return nil
 	}
-	l, err := r.cfg.Ports.Listen("tcp", r.cfg.Ports.Peer)
+	l, err := r.cfg.Listen("tcp", r.cfg.Peer)
 	if err != nil {
 		return err
 	}
 	r.peer = listen.LogErrors(l, r.cfg.Logger)
 	r.cfg.Life.OnStop(func(context.Context) { r.peer.Close() }) // the server has closed it, unless it never served
 	r.own.Store(&ownAddresses{
-		chosen: r.cfg.Ports.Chosen, listener: r.peer, peerBind: WithPortOf(r.cfg.Ports.Peer, l.Addr().String()), gossipBind: r.cfg.Ports.Gossip,
-		advertise: r.cfg.Ports.Advertise, peer: r.cfg.Ports.advertised(l.Addr()), http: r.cfg.Ports.HTTP,
+		chosen: r.cfg.Chosen, listener: r.peer, peerBind: WithPortOf(r.cfg.Peer, l.Addr().String()), gossipBind: r.cfg.Gossip,
+		advertise: r.cfg.Advertise, peer: r.advertised(l.Addr()), http: r.cfg.HTTP,
 	})
 	return nil
 }
 
 // advertised is how others reach what this node has bound to.
-func (p *Ports) advertised(bound net.Addr) string {
+func (r *Roster) advertised(bound net.Addr) string {
 	_, port, err := net.SplitHostPort(bound.String())
-	if err != nil || p.Advertise == "" {
+	if err != nil || r.cfg.Advertise == "" {
 		return bound.String()
 	}
-	return net.JoinHostPort(p.Advertise, port)
+	return net.JoinHostPort(r.cfg.Advertise, port)
 }
 
 // WithPortOf returns the host of one address with the port of another.

@@ -49,7 +49,7 @@ func (r *Roster) betterAddress(listed []string) (netip.Addr, bool) {
 		return netip.Addr{}, false
 	}
 	current := r.own.Load().chosen
-	better, err := r.cfg.Ports.Machine().Keep(current, ownaddress.Resolved(listed))
+	better, err := r.cfg.Machine().Keep(current, ownaddress.Resolved(listed))
 	return better, err == nil && better != current
 }
 
@@ -61,7 +61,7 @@ func (r *Roster) moveToAddress(ctx context.Context, ip netip.Addr) {
 	}
 	moved := old.at(ip)
 	if moved.peerBind != old.peerBind {
-		listener, err := r.cfg.Ports.Listen("tcp", moved.peerBind)
+		listener, err := r.cfg.Listen("tcp", moved.peerBind)
 		if err != nil {
 			r.cfg.Logger.Error("cannot listen on the network that DNS lists; other instances may not reach this node", "error", err)
 			final := *old
@@ -70,7 +70,7 @@ func (r *Roster) moveToAddress(ctx context.Context, ip netip.Addr) {
 			return
 		}
 		moved.listener = listen.LogErrors(listener, r.cfg.Logger)
-		r.cfg.Background.Go(func() { r.serve(moved.listener) })
+		r.cfg.Life.Background().Go(func() { r.serve(moved.listener) })
 		_ = old.listener.Close() // nobody is connected
 	}
 	r.own.Store(&moved)
@@ -79,8 +79,8 @@ func (r *Roster) moveToAddress(ctx context.Context, ip netip.Addr) {
 	if g == nil {
 		return
 	}
-	r.cfg.Background.Go(func() {
-		joining, cancel := context.WithTimeout(ctx, r.cfg.Peers.JoinTimeout)
+	r.cfg.Life.Background().Go(func() {
+		joining, cancel := context.WithTimeout(ctx, r.cfg.JoinTimeout)
 		defer cancel()
 		_ = g.Join(joining) // gossip keeps trying afterwards
 	})

@@ -24,7 +24,7 @@ func (r *Roster) rename() {
 // giveUpName renames this node after a later process has used its name and ended, without gossip ever
 // showing that process here. The other members would otherwise ignore this node for ten minutes.
 func (r *Roster) giveUpName(ctx context.Context) {
-	if !r.parts.Host.HasServed() {
+	if !r.parts.HasServed() {
 		return // a new process keeps its name: Start raises its boot ID, or it stays unready and says why
 	}
 	if r.superseded.Load() {
@@ -65,7 +65,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 	r.gossip.Store(g)
 	self := r.parts.Driver.Self() // nobody has heard what was announced meanwhile
 	_ = g.Announce(self.State, self.Seq)
-	rules, list, secrets, seed := r.parts.Host.Rules(), r.parts.Host.List().Count, r.secrets.ids(), r.parts.Host.Seed()
+	rules, list, secrets, seed := r.parts.Rules(), r.parts.List().Count, r.secrets.ids(), r.parts.Seed()
 	_ = g.Update(func(m *membership.Member) { m.Rules, m.List, m.Secrets, m.Seed = rules, list, secrets, seed })
 	return g
 }
@@ -73,7 +73,7 @@ func (r *Roster) replaceGossip(ctx context.Context, v membership.View) *gossip.G
 // rejoin adopts the first view that has other members. An earlier one would tell the driver
 // that all of them are dead.
 func (r *Roster) rejoin(ctx context.Context, g *gossip.Gossip) {
-	ctx, cancel := context.WithTimeout(ctx, r.cfg.Peers.JoinTimeout)
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.JoinTimeout)
 	defer cancel()
 	if err := g.Join(ctx); err != nil {
 		r.cfg.Logger.Warn("no member answered after this node changed its name; retrying", "error", err)

@@ -25,10 +25,11 @@ type Roster struct {
 	ignored    chan struct{}     // signals that the other members remember a later process; see giveUpName
 	superseded atomic.Bool       // a later process has taken the name; see Me
 
-	gossip        atomic.Pointer[gossip.Gossip] // another one after a change of names
-	view          atomic.Pointer[membership.View]
-	poolView      atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
-	announcements chan announcement               // only the latest announcement is gossiped
+	gossip         atomic.Pointer[gossip.Gossip] // another one after a change of names
+	view           atomic.Pointer[membership.View]
+	poolView       atomic.Pointer[membership.View] // like view, but stored before the pool learns the members' addresses
+	announcements  chan announcement               // only the latest announcement is gossiped
+	missingChanged chan struct{}                   // signals that other members are missing
 
 	peer      net.Listener // the first peer port; nil if the node has no ports
 	own       atomic.Pointer[ownAddresses]
@@ -37,14 +38,15 @@ type Roster struct {
 	doubtsDNS atomic.Bool // see lookup
 }
 
-// New returns a Roster that knows no members. Call OpenPeerPort, Identify, StartGossip, Run and ServePeers, in that order.
+// New returns a Roster that knows no members. Call OpenPeerPort, Identify, Connect, StartGossip, Run and ServePeers, in that order.
 func New(cfg Config) *Roster {
 	r := &Roster{
-		cfg:           cfg,
-		secrets:       newSecrets(cfg.Secrets),
-		announcements: make(chan announcement, 1),
-		readdress:     make(chan netip.Addr, 1),
-		ignored:       make(chan struct{}, 1),
+		cfg:            cfg,
+		secrets:        newSecrets(cfg.Secrets),
+		announcements:  make(chan announcement, 1),
+		missingChanged: make(chan struct{}, 1),
+		readdress:      make(chan netip.Addr, 1),
+		ignored:        make(chan struct{}, 1),
 	}
 	r.own.Store(new(ownAddresses))
 	return r
@@ -56,9 +58,11 @@ func (r *Roster) Identify(self membership.Member) {
 	r.self.Secrets = r.secrets.ids()
 }
 
-// StartGossip opens the gossip port. The Roster uses the parts from now on.
-func (r *Roster) StartGossip(parts Parts) error {
-	r.parts = parts
+// Connect gives the Roster the parts that it keeps informed.
+func (r *Roster) Connect(parts Parts) { r.parts = parts }
+
+// StartGossip opens the gossip port.
+func (r *Roster) StartGossip() error {
 	g, err := gossip.Start(r.gossipConfig())
 	if err != nil {
 		return errors.New(strings.TrimPrefix(err.Error(), "gossip: "))
@@ -74,9 +78,10 @@ func (r *Roster) StartGossip(parts Parts) error {
 // Run adopts the first view, and starts the goroutines, which end with ctx.
 func (r *Roster) Run(ctx context.Context) {
 	r.adopt(<-r.gossip.Load().Views()) // there is one at once
-	r.cfg.Background.Go(func() { r.followMembers(ctx) })
-	r.cfg.Background.Go(func() { r.renewConnections(ctx) })
-	r.cfg.Background.Go(func() { r.gossipAnnouncements(ctx) })
+	r.cfg.Life.Background().Go(func() { r.followMembers(ctx) })
+	r.cfg.Life.Background().Go(func() { r.renewConnections(ctx) })
+	r.cfg.Life.Background().Go(func() { r.gossipAnnouncements(ctx) })
+	r.cfg.Life.Background().Go(func() { r.followMissing(ctx) })
 }
 
 // Original returns the node's record as Identify has set it.
@@ -87,6 +92,9 @@ func (r *Roster) Gossip() *gossip.Gossip { return r.gossip.Load() }
 
 // Join looks for members with the current gossip; see [gossip.Gossip.Join].
 func (r *Roster) Join(ctx context.Context) error { return r.gossip.Load().Join(ctx) }
+
+// Update changes what gossip says of this node; see [gossip.Gossip.Update].
+func (r *Roster) Update(change func(*membership.Member)) error { return r.gossip.Load().Update(change) }
 
 // Search returns how the search for members goes.
 func (r *Roster) Search() gossip.Search { return r.gossip.Load().Search() }

@@ -31,9 +31,6 @@ type secrets struct {
 	kept      trust.ID // although it was taken away, and the log says so
 }
 
-// MostSecrets is how many secrets a node accepts at once.
-const MostSecrets = trust.Most
-
 // run is one run of a node.
 type run struct {
 	id   membership.NodeID
@@ -81,20 +78,20 @@ func (r *Roster) PeerTLS() *tls.Config {
 	return r.secrets.trust.TLS(r.cfg.PeerCertificates)
 }
 
-// token is what this node shows to others on the peer port.
-func (s *secrets) token() string {
-	if s.trust == nil {
+// Token returns what this node shows to others on the peer port.
+func (r *Roster) Token() string {
+	if r.secrets.trust == nil {
 		return ""
 	}
-	return s.trust.Used().Token
+	return r.secrets.trust.Used().Token
 }
 
-// admits says whether a token is that of a node of this cluster.
-func (s *secrets) admits(token string) bool {
-	if s.trust == nil {
+// Admits reports whether a token is that of a node of this cluster.
+func (r *Roster) Admits(token string) bool {
+	if r.secrets.trust == nil {
 		return token == ""
 	}
-	return s.trust.Admits(token)
+	return r.secrets.trust.Admits(token)
 }
 
 // gossip returns the keys of the gossip.
@@ -178,7 +175,7 @@ func (r *Roster) chooseSecret(members []membership.Member) {
 	}
 	if ids := s.ids(); ids != s.announced {
 		s.announced = ids
-		r.cfg.Background.Go(func() { _ = g.Update(func(m *membership.Member) { m.Secrets = s.ids() }) }) // fails when this node leaves
+		r.cfg.Life.Background().Go(func() { _ = g.Update(func(m *membership.Member) { m.Secrets = s.ids() }) }) // fails when this node leaves
 	}
 	used := s.trust.Used().ID
 	if s.trust.Given() {
@@ -209,9 +206,3 @@ func (r *Roster) renewConnections(ctx context.Context) {
 
 // Birth returns the record of a cluster that begins with this node's secrets.
 func (r *Roster) Birth() live.Birth { return r.secrets.birth }
-
-// Token returns what this node shows to others on the peer port.
-func (r *Roster) Token() string { return r.secrets.token() }
-
-// Admits reports whether a token is that of a node of this cluster.
-func (r *Roster) Admits(token string) bool { return r.secrets.admits(token) }

@@ -38,11 +38,11 @@ func (r *Roster) adopt(v membership.View) {
 		r.rename()
 	}
 	r.chooseSecret(v.Members)
-	r.parts.Host.BeforeView(v)
+	r.parts.BeforeView(v)
 	r.poolView.Store(&v)
 	r.parts.Pool.SetMembers(v.Members)
 	r.view.Store(&v)
-	r.parts.Host.AfterView(v)
+	r.parts.AfterView(v)
 }
 
 // HasLeft reports whether a member has announced that it drains, and has then vanished from gossip.
@@ -88,18 +88,18 @@ func (r *Roster) gossipAnnouncements(ctx context.Context) {
 
 func (r *Roster) gossipConfig() gossip.Config {
 	used, accepted := r.secrets.gossip()
-	if r.cfg.Ports == nil {
+	if r.cfg.NoPorts {
 		return gossip.Config{Self: r.Me(), Transport: gossip.NoNetwork(), Key: used, Accept: accepted, Logger: r.cfg.Logger}
 	}
 	own := r.own.Load()
 	cfg := gossip.Config{
 		Self:       r.Me(),
 		Bind:       own.gossipBind,
-		Join:       r.cfg.Peers.Join,
+		Join:       r.cfg.Join,
 		Lookup:     r.lookup,
-		Elastic:    r.cfg.Peers.Elastic,
-		KeptOut:    r.parts.Host.Yields,
-		Remembered: r.parts.Host.List().Addresses(),
+		Elastic:    r.cfg.Elastic,
+		KeptOut:    r.parts.Yields,
+		Remembered: r.parts.List().Addresses(),
 		Key:        used,
 		Accept:     accepted,
 		Patience:   r.parts.Driver.Patience,
@@ -107,15 +107,15 @@ func (r *Roster) gossipConfig() gossip.Config {
 		MinLevel:   level.Minimum,
 		Logger:     r.cfg.Logger,
 	}
-	cfg.RememberedNames = r.parts.Host.List().NamesByAddress()
-	if r.cfg.Peers.FirstProcess != "" { // DNS may not list it yet
-		cfg.Join = append(slices.Clone(cfg.Join), r.cfg.Peers.FirstProcess)
+	cfg.RememberedNames = r.parts.List().NamesByAddress()
+	if r.cfg.FirstProcess != "" { // DNS may not list it yet
+		cfg.Join = append(slices.Clone(cfg.Join), r.cfg.FirstProcess)
 	}
 	if own.advertise != "" {
 		_, port, _ := net.SplitHostPort(own.gossipBind)
 		cfg.Advertise = net.JoinHostPort(own.advertise, port)
 	}
-	r.cfg.Ports.TuneGossip(&cfg)
+	r.cfg.TuneGossip(&cfg)
 	return cfg
 }
 

@@ -14,23 +14,16 @@ import (
 // because gossip has to tell them first who serves.
 const listPause = time.Second
 
-// A rememberer keeps the cluster record and the list of members in the data directory up to date.
-type rememberer struct {
-	files      *Files
-	lastServed *sighting // the last sighting made while the node served; nil if it has not served
-}
-
-// run writes each change until ctx ends, and pauses after each new list.
-func (r *rememberer) run(ctx context.Context) {
-	f := r.files
-	defer r.finish()
+// Run writes each change until ctx ends, and pauses after each new list.
+func (f *Files) Run(ctx context.Context) {
+	defer f.finish()
 	for failed := false; ; {
 		select {
 		case <-f.listOutdated:
 		case <-ctx.Done():
 			return
 		}
-		changed, err := r.save(r.observe())
+		changed, err := f.save(f.observe())
 		if err != nil && !failed {
 			f.cfg.Logger.Warn("cannot write the member list or the cluster record; retrying", "error", err)
 		}
@@ -40,18 +33,17 @@ func (r *rememberer) run(ctx context.Context) {
 		} else if !changed {
 			continue
 		}
-		if !r.pause(ctx) {
+		if !f.pause(ctx) {
 			return
 		}
-		r.announce()
+		f.announce()
 	}
 }
 
 // announce gossips the list's count, so that any later list gets a higher count. The counts only order the lists that
 // nodes find on their disks after a restart. An elastic cluster has no disks, and it saves itself the cost: after each
 // join or leave, every member would send its announcement to every other member.
-func (r *rememberer) announce() {
-	f := r.files
+func (f *Files) announce() {
 	if f.cfg.Elastic {
 		return
 	}
@@ -60,14 +52,13 @@ func (r *rememberer) announce() {
 
 // pause waits until the next list may be written, and reports false if ctx ends first. It keeps observing the members,
 // because the node may begin to drain during the pause.
-func (r *rememberer) pause(ctx context.Context) bool {
-	f := r.files
+func (f *Files) pause(ctx context.Context) bool {
 	end := time.After(listPause + f.parts.Driver.Patience())
 	for outdated := false; ; {
 		select {
 		case <-f.listOutdated:
 			outdated = true
-			r.observe()
+			f.observe()
 		case <-end:
 			if outdated {
 				timing.Signal(f.listOutdated)
@@ -80,31 +71,30 @@ func (r *rememberer) pause(ctx context.Context) bool {
 }
 
 // observe returns the current members, and records them if the node serves.
-func (r *rememberer) observe() sighting {
-	seen := r.files.sightMembers()
+func (f *Files) observe() sighting {
+	seen := f.sightMembers()
 	if seen.self.State == membership.Serving {
-		r.lastServed = &seen
+		f.lastServed = &seen
 	}
 	return seen
 }
 
-func (r *rememberer) save(seen sighting) (listChanged bool, err error) {
-	listChanged, err = r.files.updateList(seen, false)
-	return listChanged, errors.Join(err, r.files.saveBirth())
+func (f *Files) save(seen sighting) (listChanged bool, err error) {
+	listChanged, err = f.updateList(seen, false)
+	return listChanged, errors.Join(err, f.saveBirth())
 }
 
 // finish writes what is still pending once the node has left. A draining node does not update its list, so without this
 // write, the list could still name a member that left during the last pause. A restarted node would wait for that member.
-func (r *rememberer) finish() {
-	f := r.files
+func (f *Files) finish() {
 	if f.cfg.State() != lifecycle.Left {
 		return
 	}
 	seen := f.sightMembers()
-	if r.lastServed != nil {
-		seen = *r.lastServed
+	if f.lastServed != nil {
+		seen = *f.lastServed
 	}
-	if _, err := r.save(seen); err != nil {
+	if _, err := f.save(seen); err != nil {
 		f.cfg.Logger.Warn("cannot write the member list or the cluster record", "error", err)
 	}
 }
