@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
@@ -68,7 +68,7 @@ func (s *server) restore(w http.ResponseWriter, r *http.Request) error {
 	}
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{}) // fails only in a server that has no deadlines
-	restored, err := n.Backups().Restore(r.Context(), upload{r.Context(), r.Body, control}, backups.RestoreOptions{
+	restored, err := n.Backups().Restore(r.Context(), upload{r.Context(), r.Body, control}, backup.RestoreOptions{
 		Author:       author,
 		DryRun:       options.DryRun,
 		ReplaceRules: options.Rules == ReplaceRules,
@@ -99,7 +99,7 @@ func readRestoreOptions(u *url.URL) (RestoreOptions, error) {
 	return options, nil
 }
 
-func restoreReportOf(r *backups.Restored, dryRun bool) RestoreReport {
+func restoreReportOf(r *backup.Restored, dryRun bool) RestoreReport {
 	var banned []string
 	for _, entry := range r.Banned[:min(len(r.Banned), maxNamed)] {
 		banned = append(banned, entry.Name)
@@ -122,7 +122,7 @@ func restoreReportOf(r *backups.Restored, dryRun bool) RestoreReport {
 	}
 }
 
-func (s *server) logRestore(by string, r *backups.Restored, err error) {
+func (s *server) logRestore(by string, r *backup.Restored, err error) {
 	switch {
 	case err != nil:
 		s.audit.Warn("a restore failed", "by", by, "error", err)

@@ -1,4 +1,4 @@
-// Package backup reads and writes the file that holds a cluster's rules and counters.
+// Package backup saves a cluster's rules and counters in a file, and restores them; see [Backups].
 // internal/backup/DESIGN.md describes the format.
 package backup
 

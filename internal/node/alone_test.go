@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
@@ -55,8 +55,8 @@ func TestNodeWithoutPorts(t *testing.T) {
 			t.Error(err)
 		}
 		check(t, n, bob)
-		var backup bytes.Buffer
-		if err := n.Backups().Take(t.Context(), &backup); err != nil {
+		var saved bytes.Buffer
+		if err := n.Backups().Take(t.Context(), &saved); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(2 * time.Minute)
@@ -74,7 +74,7 @@ func TestNodeWithoutPorts(t *testing.T) {
 		wantLeft(t, n, bob, "all 4+0; ")
 		cfg.DataDir = ""
 		restored := start(t, cfg)
-		if _, err := restored.Backups().Restore(t.Context(), &backup, backups.RestoreOptions{}); err != nil {
+		if _, err := restored.Backups().Restore(t.Context(), &saved, backup.RestoreOptions{}); err != nil {
 			t.Error(err)
 		}
 		wantLeft(t, restored, bob, "all 4+0; ")

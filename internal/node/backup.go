@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -17,9 +16,9 @@ import (
 const restoreFlushTime = 2 * time.Minute
 
 // Backups returns what takes and restores the backups of the node's cluster.
-func (n *Node) Backups() *backups.Backups {
-	return &backups.Backups{
-		Settings: backups.Settings{
+func (n *Node) Backups() *backup.Backups {
+	return &backup.Backups{
+		Settings: backup.Settings{
 			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
 			Rename: n.renamer(n.cfg.hidesConfiguredKeys() || n.countsCredentials()).Rename,
 		},
@@ -32,7 +31,7 @@ func (n *Node) Backups() *backups.Backups {
 	}
 }
 
-// backupHost implements backups.Host.
+// backupHost implements backup.Host.
 type backupHost struct{ node *Node }
 
 func (h backupHost) Serving() error            { return h.node.whyNotServing() }
@@ -40,7 +39,7 @@ func (h backupHost) Now() int64                { return h.node.clock.Now() }
 func (h backupHost) Patience() time.Duration   { return h.node.driver.Patience() }
 func (h backupHost) CountRuleChange(err error) { h.node.metrics.RuleChange(err) }
 
-// backupCounters implements backups.Counters.
+// backupCounters implements backup.Counters.
 type backupCounters struct{ node *Node }
 
 func (c backupCounters) List(ctx context.Context, visit func(*listing.Page) error) error {

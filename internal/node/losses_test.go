@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -151,12 +151,12 @@ func TestPartialBackupAndRecovery(t *testing.T) {
 			t.Fatalf("TakePartial() = %q, %v", reason, err)
 		}
 		time.Sleep(20 * time.Second)
-		r, err := saver.Restore(ctx, &partial, backups.RestoreOptions{DryRun: true})
+		r, err := saver.Restore(ctx, &partial, backup.RestoreOptions{DryRun: true})
 		if err != nil || r.Partial != reason || r.Counters == 0 || r.Counters >= lossyClients {
 			t.Errorf("the partial backup has %+v, %v", r, err)
 		}
 		c.wantRefusal("node-1, node-2")
-		r, err = saver.Restore(ctx, &good, backups.RestoreOptions{KeepRules: true})
+		r, err = saver.Restore(ctx, &good, backup.RestoreOptions{KeepRules: true})
 		if err != nil || r.Partial != "" {
 			t.Errorf("the good backup has %+v, %v", r, err)
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -256,7 +256,7 @@ func TestRecordedBackupRestoresWhole(t *testing.T) {
 	withEachRecording(t, func(t *testing.T, r recording, cfg Config) {
 		n := start(t, cfg)
 		defer stop(t, n)
-		_, err := n.Backups().Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), backups.RestoreOptions{})
+		_, err := n.Backups().Restore(t.Context(), bytes.NewReader(r.read(t, ".backup")), backup.RestoreOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

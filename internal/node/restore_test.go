@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/backup"
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -80,9 +79,9 @@ func (s *site) backup() []byte {
 	return file.Bytes()
 }
 
-func (s *site) restore(file []byte) backups.Restored {
+func (s *site) restore(file []byte) backup.Restored {
 	s.t.Helper()
-	r, err := s.nodes[len(s.nodes)-1].Backups().Restore(s.t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
+	r, err := s.nodes[len(s.nodes)-1].Backups().Restore(s.t.Context(), bytes.NewReader(file), backup.RestoreOptions{})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -319,7 +318,7 @@ func TestRefusedRestoreChangesNothing(t *testing.T) {
 			defer target.stop()
 			n := target.nodes[0]
 			before := n.RulesETag()
-			_, err := n.Backups().Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{})
+			_, err := n.Backups().Restore(t.Context(), bytes.NewReader(file), backup.RestoreOptions{})
 			_, isBadFile := errors.AsType[*backup.FileError](err)
 			_, isConflict := errors.AsType[*backup.ConflictError](err)
 			if !isBadFile && !isConflict || !strings.Contains(err.Error(), want) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -46,7 +46,7 @@ func withPlansBackup(t *testing.T, test func(target *site, file []byte)) {
 }
 
 // wantRestore restores a backup through the first node, and compares what the result says about the rules.
-func (s *site) wantRestore(file []byte, options backups.RestoreOptions, want string) backups.Restored {
+func (s *site) wantRestore(file []byte, options backup.RestoreOptions, want string) backup.Restored {
 	s.t.Helper()
 	r, err := s.nodes[0].Backups().Restore(s.t.Context(), bytes.NewReader(file), options)
 	got := fmt.Sprintf("added %v, replaced %v, skipped %v", r.Added, r.Replaced, r.Skipped)
@@ -75,15 +75,15 @@ func (s *site) changeCustomers() {
 
 func TestRepeatedRestoreKeepsLaterChanges(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
-		target.wantRestore(file, backups.RestoreOptions{}, firstRestore)
+		target.wantRestore(file, backup.RestoreOptions{}, firstRestore)
 		target.changeCustomers()
-		target.wantRestore(file, backups.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
+		target.wantRestore(file, backup.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
 		target.wantLeft(9, limit.Request{Key: "acme"})
 		target.wantLeft(3, limit.Request{Key: "gone"})
 		if !check(target.t, target.nodes[0], limit.Request{Key: "late"}).Allowed {
 			target.t.Error("the ban is back")
 		}
-		target.wantRestore(file, backups.RestoreOptions{ReplaceRules: true}, "added [client/gone blocked/client=late], replaced [client/acme], skipped []")
+		target.wantRestore(file, backup.RestoreOptions{ReplaceRules: true}, "added [client/gone blocked/client=late], replaced [client/acme], skipped []")
 		target.wantLeft(0, limit.Request{Key: "late"}, secretKey("alice"))
 	})
 }
@@ -92,12 +92,12 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has written the rules.
 		n := target.nodes[0]
-		r, err := n.Backups().Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), backups.RestoreOptions{})
+		r, err := n.Backups().Restore(canceledOnce{target.t.Context(), func() bool { return n.Rules().Clients("pro") > 0 }}, bytes.NewReader(file), backup.RestoreOptions{})
 		if err == nil || len(r.Replaced) != 1 {
 			target.t.Fatalf("the first attempt returned %+v, %v", r, err)
 		}
 		target.changeCustomers()
-		target.wantRestore(file, backups.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
+		target.wantRestore(file, backup.RestoreOptions{}, "added [], replaced [], skipped [client/acme client/gone blocked/client=late]")
 		target.wantLeft(0, secretKey("alice"))
 	})
 }
@@ -105,7 +105,7 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 var errInterrupted = errors.New("interrupted")
 
 // interruptedFlush writes the counters to disk, and then fails.
-type interruptedFlush struct{ backups.Counters }
+type interruptedFlush struct{ backup.Counters }
 
 func (f interruptedFlush) Flush(ctx context.Context) error {
 	return errors.Join(f.Counters.Flush(ctx), errInterrupted)
@@ -117,7 +117,7 @@ func TestRetriedRestoreKeepsLaterRefunds(t *testing.T) {
 		t, n, alice := target.t, target.nodes[0], secretKey("alice")
 		first := n.Backups()
 		first.Counters = interruptedFlush{first.Counters}
-		if _, err := first.Restore(t.Context(), bytes.NewReader(file), backups.RestoreOptions{}); !errors.Is(err, errInterrupted) {
+		if _, err := first.Restore(t.Context(), bytes.NewReader(file), backup.RestoreOptions{}); !errors.Is(err, errInterrupted) {
 			t.Fatalf("the first attempt returned %v", err)
 		}
 		refund := alice
@@ -148,7 +148,7 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 		t, n := target.t, target.nodes[0]
 		time.Sleep(time.Second) // for the records of the members
 		before := n.RulesETag()
-		preview := target.wantRestore(file, backups.RestoreOptions{DryRun: true}, firstRestore)
+		preview := target.wantRestore(file, backup.RestoreOptions{DryRun: true}, firstRestore)
 		if !strings.Contains(strings.Join(preview.Warnings, "\n"), "tier/default") || preview.Counters != 1 {
 			t.Errorf("the preview is %+v, want one counter and a warning that a quota starts over", preview)
 		}
@@ -156,7 +156,7 @@ func TestDryRunOfARestoreChangesNothing(t *testing.T) {
 			t.Error("the rules have changed")
 		}
 		target.wantLeft(5, secretKey("alice"))
-		done := target.wantRestore(file, backups.RestoreOptions{}, firstRestore)
+		done := target.wantRestore(file, backup.RestoreOptions{}, firstRestore)
 		if fmt.Sprint(done.Effects, done.Warnings, done.Counters) != fmt.Sprint(preview.Effects, preview.Warnings, preview.Counters) {
 			t.Errorf("the restore did %+v, but the preview was %+v", done, preview)
 		}
@@ -177,7 +177,7 @@ func TestRestoreWarnsIfNoOtherNodeConfirmsIt(t *testing.T) {
 
 func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
-		wantBanned := func(options backups.RestoreOptions, want string) {
+		wantBanned := func(options backup.RestoreOptions, want string) {
 			target.t.Helper()
 			options.DryRun = true
 			preview, err := target.nodes[0].Backups().Restore(target.t.Context(), bytes.NewReader(file), options)
@@ -185,12 +185,12 @@ func TestDryRunNamesTheCustomersThatARestoreBansAgain(t *testing.T) {
 				target.t.Errorf("with %+v, the restore would ban %s (%v), want %s", options, got, err, want)
 			}
 		}
-		wantBanned(backups.RestoreOptions{KeepRules: true}, "[]")
+		wantBanned(backup.RestoreOptions{KeepRules: true}, "[]")
 		target.restore(file)
-		wantBanned(backups.RestoreOptions{ReplaceRules: true}, "[]") // the ban is still active
+		wantBanned(backup.RestoreOptions{ReplaceRules: true}, "[]") // the ban is still active
 		target.changeCustomers()
-		wantBanned(backups.RestoreOptions{}, "[]") // a repeated restore leaves the bans alone
-		wantBanned(backups.RestoreOptions{ReplaceRules: true}, "[blocked/client=late]")
+		wantBanned(backup.RestoreOptions{}, "[]") // a repeated restore leaves the bans alone
+		wantBanned(backup.RestoreOptions{ReplaceRules: true}, "[blocked/client=late]")
 	})
 }
 

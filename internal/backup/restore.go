@@ -1,4 +1,4 @@
-package backups
+package backup
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
@@ -46,7 +45,7 @@ type Restored struct {
 type restore struct {
 	backups *Backups
 	options RestoreOptions
-	upload  *backup.Upload
+	upload  *Upload
 	result  Restored
 }
 
@@ -62,7 +61,7 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 	if err := b.checkRestorable(); err != nil {
 		return Restored{}, err
 	}
-	upload, err := backup.Receive(b.Settings.DataDir, from)
+	upload, err := Receive(b.Settings.DataDir, from)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -109,7 +108,7 @@ func (r *restore) preview(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = r.upload.ReadCounters(func(b backup.Block) error {
+	err = r.upload.ReadCounters(func(b Block) error {
 		b.Advance(time.Now())
 		r.result.Counters += len(b.Entries)
 		return ctx.Err()
@@ -119,7 +118,7 @@ func (r *restore) preview(ctx context.Context) error {
 }
 
 func conflict(format string, args ...any) error {
-	return &backup.ConflictError{Reason: fmt.Sprintf(format, args...)}
+	return &ConflictError{Reason: fmt.Sprintf(format, args...)}
 }
 
 func (b *Backups) checkRestorable() error {
@@ -135,7 +134,7 @@ func (b *Backups) checkRestorable() error {
 
 // checkSettings refuses a backup whose counters this cluster would look for under other names, because their clients
 // would get a fresh quota.
-func (b *Backups) checkSettings(h *backup.Header) error {
+func (b *Backups) checkSettings(h *Header) error {
 	const advice = "the backup is from a cluster with %s: %v; start the nodes with the same setting"
 	switch {
 	case h.IgnorePathCase != b.Settings.IgnorePathCase:

@@ -1,4 +1,4 @@
-package backups
+package backup
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -37,10 +36,10 @@ type counterSender struct {
 
 // sendAll merges the counters of a backup at their owners, and returns how many of them have not expired. When it
 // returns, they are replicated and on disk.
-func (s counterSender) sendAll(ctx context.Context, upload *backup.Upload) (restored int, err error) {
-	var batch backup.Block
+func (s counterSender) sendAll(ctx context.Context, upload *Upload) (restored int, err error) {
+	var batch Block
 	size := 0
-	err = upload.ReadCounters(func(b backup.Block) error {
+	err = upload.ReadCounters(func(b Block) error {
 		b.Advance(time.Now())
 		for i := range b.Entries {
 			s.backups.Settings.Rename(&b.Entries[i])
@@ -75,7 +74,7 @@ func sizeOf(entries []owner.Entry) (size int) {
 }
 
 // deliverBatch sends counters to their owners, and tries again until all of them are merged.
-func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) error {
+func (s counterSender) deliverBatch(ctx context.Context, batch Block) error {
 	deadline := time.Now().Add(restorePatience)
 	for pause := firstRestorePause; ; pause = min(2*pause, longestRestorePause) {
 		var err error
@@ -90,7 +89,7 @@ func (s counterSender) deliverBatch(ctx context.Context, batch backup.Block) err
 }
 
 // sendToOwners calls all owners at once, and returns the counters of the calls that failed.
-func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (failed []owner.Entry, err error) {
+func (s counterSender) sendToOwners(ctx context.Context, batch Block) (failed []owner.Entry, err error) {
 	byOwner := map[membership.NodeID][]owner.Entry{}
 	for _, e := range batch.Entries {
 		id := s.backups.Counters.Owner(e.Name)
@@ -100,7 +99,7 @@ func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (fa
 	var calls sync.WaitGroup
 	for id, entries := range byOwner {
 		calls.Go(func() {
-			failure := s.sendToOwner(ctx, id, backup.Block{At: batch.At, Entries: entries})
+			failure := s.sendToOwner(ctx, id, Block{At: batch.At, Entries: entries})
 			if failure == nil {
 				return
 			}
@@ -114,7 +113,7 @@ func (s counterSender) sendToOwners(ctx context.Context, batch backup.Block) (fa
 	return failed, err
 }
 
-func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block backup.Block) error {
+func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block Block) error {
 	member, known := s.backups.Roster.View().Find(id)
 	if !known {
 		return errNoOwner

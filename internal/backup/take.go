@@ -1,5 +1,4 @@
-// Package backups takes and restores the backups of a cluster. Package internal/backup has their format.
-package backups
+package backup
 
 import (
 	"context"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -90,12 +88,12 @@ type Host interface {
 // Take writes the cluster's rules and counters. If counters may be missing, the error is a *status.IncompleteError.
 // After an error, what was written cannot be restored.
 func (b *Backups) Take(ctx context.Context, to io.Writer) error {
-	return b.write(to, func(w *backup.Writer) error { return b.Counters.List(ctx, b.pageWriter(w)) })
+	return b.write(to, func(w *Writer) error { return b.Counters.List(ctx, b.pageWriter(w)) })
 }
 
 // TakePartial is like Take, but if counters may be missing, it marks the backup as partial and returns the reason.
 func (b *Backups) TakePartial(ctx context.Context, to io.Writer) (reason string, err error) {
-	err = b.write(to, func(w *backup.Writer) error {
+	err = b.write(to, func(w *Writer) error {
 		partial := b.Counters.ListPartial()
 		if err := partial.List(ctx, b.pageWriter(w)); err != nil {
 			return err
@@ -110,7 +108,7 @@ func (b *Backups) TakePartial(ctx context.Context, to io.Writer) (reason string,
 	return reason, err
 }
 
-func (b *Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) error {
+func (b *Backups) write(to io.Writer, writeCounters func(*Writer) error) error {
 	if err := b.Host.Serving(); err != nil && !errors.Is(err, roster.ErrPartitioned) { // the listing reports a network partition
 		return err
 	}
@@ -118,7 +116,7 @@ func (b *Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) 
 	if !known {
 		return errNoNamingKey
 	}
-	w, err := backup.NewWriter(to, b.backupHeader(key))
+	w, err := NewWriter(to, b.backupHeader(key))
 	if err != nil {
 		return err
 	}
@@ -136,8 +134,8 @@ func (b *Backups) write(to io.Writer, writeCounters func(*backup.Writer) error) 
 	return w.Finish()
 }
 
-func (b *Backups) backupHeader(key [16]byte) backup.Header {
-	h := backup.Header{
+func (b *Backups) backupHeader(key [16]byte) Header {
+	h := Header{
 		ID:             rand.Text(),
 		Created:        time.Now().UTC().Truncate(time.Second),
 		Names:          b.Settings.Names.String(),
@@ -156,9 +154,9 @@ func (b *Backups) backupHeader(key [16]byte) backup.Header {
 }
 
 // pageWriter returns a function that writes the pages of a listing to a backup.
-func (b *Backups) pageWriter(w *backup.Writer) func(*listing.Page) error {
+func (b *Backups) pageWriter(w *Writer) func(*listing.Page) error {
 	return func(page *listing.Page) error {
-		return w.Counters(backup.Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
+		return w.Counters(Block{At: time.Now(), Entries: slices.DeleteFunc(page.Entries, isUnused)})
 	}
 }
 
