@@ -43,7 +43,7 @@ type Restored struct {
 
 // restore is the state of one call of [Backups.Restore].
 type restore struct {
-	backups *Backups
+	*Backups
 	options RestoreOptions
 	upload  *Upload
 	result  Restored
@@ -61,7 +61,7 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 	if err := b.checkRestorable(); err != nil {
 		return Restored{}, err
 	}
-	upload, err := Receive(b.Settings.DataDir, from)
+	upload, err := Receive(b.DataDir, from)
 	if err != nil {
 		return Restored{}, err
 	}
@@ -69,7 +69,7 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 	if err := b.checkSettings(&upload.Header); err != nil {
 		return Restored{}, err
 	}
-	r := &restore{backups: b, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
+	r := &restore{Backups: b, options: options, upload: upload, result: Restored{Created: upload.Created, Partial: upload.Partial}}
 	if options.DryRun {
 		err = r.preview(ctx)
 	} else {
@@ -79,18 +79,16 @@ func (b *Backups) Restore(ctx context.Context, from io.Reader, options RestoreOp
 }
 
 func (r *restore) run(ctx context.Context) error {
-	b := r.backups
 	if err := r.restoreRules(ctx); err != nil {
 		return err
 	}
-	sender := counterSender{backups: b, repeated: r.result.Repeated}
-	merged, err := sender.sendAll(ctx, r.upload)
+	merged, err := r.sendCounters(ctx)
 	r.result.Counters = merged
 	if err != nil {
 		return fmt.Errorf("the counters are only partly restored, and it is safe to try again: %w", err)
 	}
 	r.result.Expired = r.upload.Counters - merged
-	confirmation, err := b.Book.CommitRules(nil, b.Rules.NoteRestoreEnded)
+	confirmation, err := r.Book.CommitRules(nil, r.Rules.NoteRestoreEnded)
 	if confirmation.Unconfirmed {
 		r.result.Warnings = append(r.result.Warnings, "no other node has confirmed the restore; the restored data may be lost if this node fails")
 	}
@@ -99,9 +97,9 @@ func (r *restore) run(ctx context.Context) error {
 
 // preview fills in the result without changing anything.
 func (r *restore) preview(ctx context.Context) error {
-	own, _ := r.backups.Naming.NamingKey()
+	own, _ := r.Cluster.NamingKey()
 	// A commit that writes nothing still fetches the latest rules.
-	_, err := r.backups.Rules.CommitIfChanged(func() error {
+	_, err := r.Rules.CommitIfChanged(func() error {
 		_, err := r.planRules(merging.NamingChange{From: own, To: r.upload.Naming})
 		return err
 	})
@@ -122,10 +120,10 @@ func conflict(format string, args ...any) error {
 }
 
 func (b *Backups) checkRestorable() error {
-	if err := b.Host.Serving(); err != nil {
+	if err := b.Serving(); err != nil {
 		return err
 	}
-	_, known := b.Naming.NamingKey()
+	_, known := b.Cluster.NamingKey()
 	if !known {
 		return errNoNamingKey
 	}
@@ -137,9 +135,9 @@ func (b *Backups) checkRestorable() error {
 func (b *Backups) checkSettings(h *Header) error {
 	const advice = "the backup is from a cluster with %s: %v; start the nodes with the same setting"
 	switch {
-	case h.IgnorePathCase != b.Settings.IgnorePathCase:
+	case h.IgnorePathCase != b.IgnorePathCase:
 		return conflict(advice, "ignore_path_case", h.IgnorePathCase)
-	case h.IPv6Prefix != b.Settings.IPv6Prefix:
+	case h.IPv6Prefix != b.IPv6Prefix:
 		return conflict(advice, "identity.ipv6_prefix", h.IPv6Prefix)
 	}
 	for _, m := range append(b.Roster.Others(), b.Roster.Me()) {

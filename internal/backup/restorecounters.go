@@ -28,21 +28,15 @@ const (
 
 var errNoOwner = errors.New("no node owns the counters")
 
-// counterSender sends the counters of a backup to their owners.
-type counterSender struct {
-	backups  *Backups
-	repeated bool // the cluster has restored some or all of this backup before
-}
-
-// sendAll merges the counters of a backup at their owners, and returns how many of them have not expired. When it
+// sendCounters merges the counters of a backup at their owners, and returns how many of them have not expired. When it
 // returns, they are replicated and on disk.
-func (s counterSender) sendAll(ctx context.Context, upload *Upload) (restored int, err error) {
+func (r *restore) sendCounters(ctx context.Context) (restored int, err error) {
 	var batch Block
 	size := 0
-	err = upload.ReadCounters(func(b Block) error {
+	err = r.upload.ReadCounters(func(b Block) error {
 		b.Advance(time.Now())
 		for i := range b.Entries {
-			s.backups.Settings.Rename(&b.Entries[i])
+			r.Rename(&b.Entries[i])
 		}
 		restored += len(b.Entries)
 		size += sizeOf(b.Entries)
@@ -51,7 +45,7 @@ func (s counterSender) sendAll(ctx context.Context, upload *Upload) (restored in
 		if size < restoreBatch {
 			return ctx.Err()
 		}
-		err := s.deliverBatch(ctx, batch)
+		err := r.deliverBatch(ctx, batch)
 		batch.Entries = batch.Entries[:0]
 		size = 0
 		return err
@@ -59,10 +53,10 @@ func (s counterSender) sendAll(ctx context.Context, upload *Upload) (restored in
 	if err != nil {
 		return restored, err
 	}
-	if err := s.deliverBatch(ctx, batch); err != nil {
+	if err := r.deliverBatch(ctx, batch); err != nil {
 		return restored, err
 	}
-	return restored, s.backups.Counters.Flush(ctx)
+	return restored, r.Flush(ctx)
 }
 
 // sizeOf estimates the bytes that counters take in a block.
@@ -74,11 +68,11 @@ func sizeOf(entries []owner.Entry) (size int) {
 }
 
 // deliverBatch sends counters to their owners, and tries again until all of them are merged.
-func (s counterSender) deliverBatch(ctx context.Context, batch Block) error {
+func (r *restore) deliverBatch(ctx context.Context, batch Block) error {
 	deadline := time.Now().Add(restorePatience)
 	for pause := firstRestorePause; ; pause = min(2*pause, longestRestorePause) {
 		var err error
-		batch.Entries, err = s.sendToOwners(ctx, batch)
+		batch.Entries, err = r.sendToOwners(ctx, batch)
 		if err == nil || errors.Is(err, owner.ErrFull) || time.Now().After(deadline) {
 			return err
 		}
@@ -89,17 +83,17 @@ func (s counterSender) deliverBatch(ctx context.Context, batch Block) error {
 }
 
 // sendToOwners calls all owners at once, and returns the counters of the calls that failed.
-func (s counterSender) sendToOwners(ctx context.Context, batch Block) (failed []owner.Entry, err error) {
+func (r *restore) sendToOwners(ctx context.Context, batch Block) (failed []owner.Entry, err error) {
 	byOwner := map[membership.NodeID][]owner.Entry{}
 	for _, e := range batch.Entries {
-		id := s.backups.Counters.Owner(e.Name)
+		_, id, _ := r.Router.Locate(e.Name)
 		byOwner[id] = append(byOwner[id], e)
 	}
 	var mu sync.Mutex
 	var calls sync.WaitGroup
 	for id, entries := range byOwner {
 		calls.Go(func() {
-			failure := s.sendToOwner(ctx, id, Block{At: batch.At, Entries: entries})
+			failure := r.sendToOwner(ctx, id, Block{At: batch.At, Entries: entries})
 			if failure == nil {
 				return
 			}
@@ -113,22 +107,42 @@ func (s counterSender) sendToOwners(ctx context.Context, batch Block) (failed []
 	return failed, err
 }
 
-func (s counterSender) sendToOwner(ctx context.Context, id membership.NodeID, block Block) error {
-	member, known := s.backups.Roster.View().Find(id)
+func (r *restore) sendToOwner(ctx context.Context, id membership.NodeID, block Block) error {
+	member, known := r.Roster.View().Find(id)
 	if !known {
 		return errNoOwner
 	}
 	for encoded := range block.Encode() {
-		if err := s.sendBlock(ctx, member, encoded); err != nil {
+		if err := r.sendBlock(ctx, member, encoded); err != nil {
 			return fmt.Errorf("node %s: %w", member.Name(), err)
 		}
 	}
 	return nil
 }
 
-func (s counterSender) sendBlock(ctx context.Context, to membership.Member, encoded []byte) error {
-	b := s.backups
-	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+b.Host.Patience())
+func (r *restore) sendBlock(ctx context.Context, to membership.Member, encoded []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, restoreCallTime+r.Driver.Patience())
 	defer cancel()
-	return b.Counters.Merge(ctx, to, encoded, s.repeated)
+	if to.ID == r.Roster.ID() {
+		return r.Merge(ctx, encoded, r.result.Repeated)
+	}
+	return r.Pool.Restore(ctx, to, encoded, r.result.Repeated)
+}
+
+// Merge merges a block of a backup into the counters that this node holds.
+//
+// The first time, the backup's usage is new to this cluster, so no refund that was made here may be taken out of it.
+// When the same backup is restored again, its counters are merely old copies, which must not undo a later reset.
+func (b *Backups) Merge(ctx context.Context, encoded []byte, repeated bool) error {
+	block, err := DecodeBlock(encoded)
+	if err != nil {
+		return err
+	}
+	block.Advance(time.Now())
+	if !repeated {
+		for i := range block.Entries {
+			block.Entries[i].Origin = owner.Firsthand
+		}
+	}
+	return b.Driver.Restore(ctx, block.Entries, b.Cluster.Locate)
 }

@@ -20,7 +20,7 @@ var errNoNamingKey = errors.New("this node has not received the cluster's record
 
 // planNaming returns the change that leads to a backup's naming, which may be nil.
 func (b *Backups) planNaming(ctx context.Context, saved *live.Naming) (merging.NamingChange, error) {
-	own, _ := b.Naming.NamingKey()
+	own, _ := b.Cluster.NamingKey()
 	change := merging.NamingChange{From: own, To: saved}
 	if !change.ReplacesKey() {
 		return change, nil
@@ -33,9 +33,13 @@ func (b *Backups) planNaming(ctx context.Context, saved *live.Naming) (merging.N
 // hashedCountersEnd returns when the last of the cluster's counters with a hashed name expires. If there is none, that
 // time is in the past.
 func (b *Backups) hashedCountersEnd(ctx context.Context) (time.Time, error) {
+	partitions := make([]int, b.Counters.Partitions)
+	for i := range partitions {
+		partitions[i] = i
+	}
 	var end int64
-	err := b.Counters.ListHeld(ctx, func(page *listing.Page) error {
-		now := b.Host.Now()
+	err := listing.ListHeld(ctx, b.Counters.Reader(), partitions, func(page *listing.Page) error {
+		now := b.Now()
 		for i := range page.Entries {
 			end = max(end, merging.HashedUntil(&page.Entries[i], now))
 		}
@@ -80,7 +84,7 @@ func (b *Backups) prolongReplacedKey(ctx context.Context, change merging.NamingC
 	change.To = &live.Naming{Key: change.To.Key, Former: []live.FormerKey{{Key: change.From, Until: until}}}
 	change.From = change.To.Key
 	_, err = b.Book.CommitRules(nil, func() error {
-		_, err := b.Naming.AdoptNaming(change)
+		_, err := b.Cluster.AdoptNaming(change)
 		return err
 	})
 	return err

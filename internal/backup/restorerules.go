@@ -15,15 +15,14 @@ import (
 
 // restoreRules writes the backup's rules and naming key, and returns when all members use them.
 func (r *restore) restoreRules(ctx context.Context) error {
-	b := r.backups
-	naming, err := b.planNaming(ctx, r.upload.Naming)
+	naming, err := r.planNaming(ctx, r.upload.Naming)
 	if err != nil {
 		return err
 	}
-	write := b.Rules.By(r.options.Author, func() error { return r.writeRules(naming) })
-	confirmation, err := b.Book.CommitRules(ctx.Done(), write)
+	write := r.Rules.By(r.options.Author, func() error { return r.writeRules(naming) })
+	confirmation, err := r.Book.CommitRules(ctx.Done(), write)
 	if err != nil || len(r.result.Changes) > 0 {
-		b.Host.CountRuleChange(err)
+		r.CountRuleChange(err)
 	}
 	if err != nil {
 		return err
@@ -31,34 +30,34 @@ func (r *restore) restoreRules(ctx context.Context) error {
 	if err := r.awaitMembers(ctx, confirmation.UnreachedNodes); err != nil {
 		return err
 	}
-	return b.prolongReplacedKey(ctx, naming)
+	return r.prolongReplacedKey(ctx, naming)
 }
 
 // planRules checks what the restore would do to the rules, and describes that in the result. It reports whether the
 // backup's rules are to be written.
 func (r *restore) planRules(naming merging.NamingChange) (writes bool, err error) {
 	if !r.upload.PublicKeys {
-		r.upload.Rules = r.backups.Rules.WithStoredKeys(r.upload.Rules)
+		r.upload.Rules = r.Rules.WithStoredKeys(r.upload.Rules)
 	}
-	b, saved, now := r.backups, r.upload.Rules, time.Now()
-	r.result.Repeated = b.Rules.WasRestored(r.upload.ID)
+	saved, now := r.upload.Rules, time.Now()
+	r.result.Repeated = r.Rules.WasRestored(r.upload.ID)
 	writes = r.options.ReplaceRules || !r.options.KeepRules && !r.result.Repeated
 	if naming.ReplacesKey() {
-		if err := b.checkHashedEntries(saved); err != nil {
+		if err := r.checkHashedEntries(saved); err != nil {
 			return false, err
 		}
 	}
-	added, replaced := b.Rules.Differences(saved, now)
+	added, replaced := r.Rules.Differences(saved, now)
 	if !writes {
 		r.result.Skipped = slices.Concat(replaced, added)
 		return false, nil
 	}
-	before := b.Rules.Store().Rules()
-	after, err := b.Rules.CheckRestore(saved, now)
+	before := r.Rules.Store().Rules()
+	after, err := r.Rules.CheckRestore(saved, now)
 	if err != nil {
 		return false, err
 	}
-	if err := b.Book.CheckRegion(after); err != nil {
+	if err := r.Book.CheckRegion(after); err != nil {
 		return false, err
 	}
 	report := consequence.Of(before, after, now)
@@ -85,13 +84,12 @@ func newBans(restored []rules.EntityName, before, after *rules.Set) []rules.Enti
 
 // writeRules runs within a commit, so that two restores of one backup cannot both count as the first.
 func (r *restore) writeRules(naming merging.NamingChange) error {
-	b := r.backups
 	writes, err := r.planRules(naming)
 	if err != nil {
 		return err
 	}
 	r.result.Replaced = nil // nothing has been replaced yet
-	r.result.Changes, err = b.Naming.AdoptNaming(naming)
+	r.result.Changes, err = r.Cluster.AdoptNaming(naming)
 	if err != nil {
 		return err
 	}
@@ -102,14 +100,13 @@ func (r *restore) writeRules(naming merging.NamingChange) error {
 	}
 	// The id is recorded before the counters are sent. If sending them fails, the retry must not undo a reset or a
 	// change of the rules that was made in between.
-	return b.Rules.NoteRestored(r.upload.ID)
+	return r.Rules.NoteRestored(r.upload.ID)
 }
 
 func (r *restore) writeEntities() error {
-	b := r.backups
 	// The rule file's secret entries may have new hashes now, so the plan can be out of date.
-	added, replaced := b.Rules.Differences(r.upload.Rules, time.Now())
-	made, err := b.Rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
+	added, replaced := r.Rules.Differences(r.upload.Rules, time.Now())
+	made, err := r.Rules.RestoreWithSources(r.upload.Rules, r.upload.BanSources, time.Now())
 	r.result.Changes = append(r.result.Changes, made...)
 	if err == nil || len(made) > 0 {
 		r.result.Added, r.result.Replaced = added, replaced
@@ -128,7 +125,7 @@ func (r *restore) awaitMembers(ctx context.Context, unreached []string) error {
 		if err := timing.Sleep(ctx, longestRestorePause); err != nil {
 			return err
 		}
-		unreached = r.backups.Rules.Confirm().UnreachedNodes
+		unreached = r.Rules.Confirm().UnreachedNodes
 	}
 	return nil
 }

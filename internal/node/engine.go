@@ -32,8 +32,8 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Metrics:     n.metrics,
 		Tracer:      n.cfg.Tracer,
 		Recorder:    n.recorder,
-		Denials:     &n.denials,
-		Aliases:     &n.aliases,
+		Denials:     &n.gatherer.Denials,
+		Aliases:     &n.gatherer.Aliases,
 		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
@@ -48,9 +48,9 @@ func newView(n *Node) *usage.View {
 	}
 	searches := search.NewQueue()
 	cfg.Search = func(ctx context.Context, q *search.Query) (search.Result, error) {
-		return searches.Run(ctx, newListedCluster(n), q)
+		return searches.Run(ctx, n.gatherer.Reader(), q)
 	}
-	cfg.Aliases = func(ctx context.Context) search.AliasesByCounter { return search.AllAliases(ctx, newListedCluster(n)) }
+	cfg.Aliases = func(ctx context.Context) search.AliasesByCounter { return search.AllAliases(ctx, n.gatherer.Reader()) }
 	cfg.KeysAreCredentials = n.countsCredentials
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry

@@ -41,7 +41,7 @@ type joinHost struct {
 func (h joinHost) LoadDisk(ctx context.Context)        { h.node.loadDisk(ctx) }
 func (h joinHost) List() *bootstrap.List               { return h.node.files.List() }
 func (h joinHost) StayingMembers() []membership.Member { return h.node.stayingMembers() }
-func (h joinHost) BeginsWithout(missing []string)      { h.node.losses.beginWithout(missing) }
+func (h joinHost) BeginsWithout(missing []string)      { h.node.gatherer.BeginsWithout(missing) }
 func (h joinHost) AwaitsConversion() bool              { return h.node.awaitsConversion() }
 func (h joinHost) AskForBothNames()                    { h.node.recordCounterNames(live.BothNames) }
 func (h joinHost) ProgressChanged()                    { h.node.sharers.Update() }

@@ -90,7 +90,7 @@ func (n *Node) Leave(ctx context.Context) error {
 
 // shutDown does the work of Leave.
 func (n *Node) shutDown(ctx context.Context) error {
-	n.aliases.Flush(ctx, n.aliasTable()) // if all nodes stop, no owner may be left after the drain
+	n.gatherer.Aliases.Flush(ctx, n.aliasTable()) // if all nodes stop, no owner may be left after the drain
 	drainErr := n.drainForGood(ctx)
 	n.warnOfDiscardedCounters()
 	served := n.joiner.Progress().State == joining.Serving
@@ -104,7 +104,7 @@ func (n *Node) shutDown(ctx context.Context) error {
 		}
 	}
 	n.Fail(forward.ErrLeft) // nobody would report what on_failure allowed from here on
-	n.aliases.Flush(ctx, n.aliasTable())
+	n.gatherer.Aliases.Flush(ctx, n.aliasTable())
 	n.router.AwaitAnswers()
 	n.holds.Leave(context.WithoutCancel(ctx)) // the drain may have used up ctx
 	n.historyKeeper.HandOff(context.WithoutCancel(ctx))

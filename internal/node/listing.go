@@ -2,16 +2,13 @@ package node
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
-	"github.com/ringlimit/ringlimit/forward/peerrpc/transferrpc"
-	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
+	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
+	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/membership"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // AllUsage calls visit with every counter of the cluster that the filter selects, some at a time and in no
@@ -34,7 +31,7 @@ func (n *Node) export(isPartial bool, read func(usage.Lister) error) error {
 	if !isPartial {
 		return read(n.ListCounters)
 	}
-	partial := n.partialListing()
+	partial := listing.NewPartial(n.gatherer.Reader())
 	if err := read(partial.List); err != nil {
 		return err
 	}
@@ -44,96 +41,45 @@ func (n *Node) export(isPartial bool, read func(usage.Lister) error) error {
 // ListCounters calls visit with every counter of the cluster, each exactly once; see package listing. It
 // stops at the first error of visit, and returns it.
 func (n *Node) ListCounters(ctx context.Context, visit func(*listing.Page) error) error {
-	return listing.List(ctx, newListedCluster(n), visit)
+	return listing.List(ctx, n.gatherer.Reader(), visit)
 }
 
-// listHeldCounters is like [Node.ListCounters], but also succeeds after the cluster has lost counters.
-func (n *Node) listHeldCounters(ctx context.Context, visit func(*listing.Page) error) error {
-	partitions := make([]int, n.params.Partitions)
-	for i := range partitions {
-		partitions[i] = i
+// aliasTable returns the cluster's counters as the place for aliases.
+func (n *Node) aliasTable() search.AliasTable {
+	return search.AliasTable{
+		Now:        n.clock.Now,
+		DecideEach: n.router.DecideEach,
 	}
-	return listing.ListHeld(ctx, newListedCluster(n), partitions, visit)
 }
 
-// partialListing returns a listing of those counters of the cluster that can be read.
-func (n *Node) partialListing() *listing.Partial { return listing.NewPartial(newListedCluster(n)) }
-
-// ownPage returns a page of this node's counters to a listing that places counters by the given seed.
-func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
-	n.garbage.Collect()
-	before := n.place.Seed()
-	page, err := n.driver.List(partition, from)
-	if before != seed || n.place.Seed() != seed {
-		return owner.Page{}, n.driver.NotMine()
+// newGatherer connects listings and searches to a node whose pool, driver and router exist.
+func newGatherer(n *Node) *gather.Gatherer {
+	g := &gather.Gatherer{
+		Roster:      n.roster,
+		Cluster:     n.cluster,
+		Table:       n.table,
+		Driver:      n.driver,
+		Router:      n.router,
+		Pool:        n.pool,
+		Life:        n.life,
+		Partitions:  n.params.Partitions,
+		Partition:   n.nobody.Partition,
+		Expect:      n.cfg.Expect,
+		Now:         n.clock.Now,
+		Serving:     n.whyNotServing,
+		LastRestore: n.rules.LastRestore,
+		ReportOf:    n.listingReportOf,
 	}
-	return page, err
+	if n.files.List().Count > 0 {
+		g.Witness.SawOldDisk()
+	}
+	return g
 }
 
-// listedCluster implements listing.Cluster and search.Cluster for one listing or search.
-type listedCluster struct {
-	node  *Node
-	known transferrpc.Counters // has the seed with which the listing began
-}
-
-func newListedCluster(n *Node) *listedCluster {
-	return &listedCluster{node: n, known: transferrpc.Counters{
-		Partitions: n.params.Partitions,
-		Place:      owner.NewPlace(n.place.Seed()),
-		Partition:  n.nobody.Partition,
-		Rule:       n.table.Rule,
-	}}
-}
-
-func (c *listedCluster) Partitions() int { return c.known.Partitions }
-
-func (c *listedCluster) Owner(partition int) membership.NodeID {
-	id, _ := c.node.router.OwnerOf(partition)
-	return id
-}
-
-func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
-	if id == c.node.id() {
-		return c.node.ownPage(c.known.Place.Seed(), partition, from)
+func (n *Node) listingReportOf(ctx context.Context, m membership.Member) (listing.Report, error) {
+	report, err := n.reportOf(ctx, m)
+	if err != nil {
+		return listing.Report{}, err
 	}
-	member, found := c.node.pool.Member(id)
-	if !found {
-		return owner.Page{}, errors.New("is not a member")
-	}
-	c.node.garbage.Collect()
-	return c.node.pool.Counters(ctx, member, &c.known, partition, from)
-}
-
-func (c *listedCluster) Check() error {
-	n := c.node
-	if n.place.Seed() != c.known.Place.Seed() {
-		return errors.New("this node has joined another cluster, which orders counters differently; try again")
-	}
-	if n.life.State().Leaving() {
-		return errors.New("this node is stopping; ask another node")
-	}
-	if err := n.whyNotServing(); err != nil && !errors.Is(err, roster.ErrPartitioned) {
-		return fmt.Errorf("this node does not serve: %w", err)
-	}
-	owners := 0
-	for _, m := range n.roster.WithUnseen(n.Members()) {
-		switch {
-		case m.Owns() && !n.cluster.InCluster(m):
-			return fmt.Errorf("node %s is still in another cluster, which is merging with this one; try again", m.Name())
-		case m.Owns():
-			owners++
-		}
-	}
-	// Replicas make up for one missing node. A minority that lacks more may be cut off from the rest.
-	if missing := n.cfg.Expect - owners; missing > 1 && missing >= owners {
-		return listing.TooFewNodes(owners, n.cfg.Expect)
-	}
-	return nil
-}
-
-func (c *listedCluster) Census(ctx context.Context) (*listing.Census, error) {
-	if err := c.node.whyNotServing(); errors.Is(err, roster.ErrPartitioned) {
-		return nil, &status.IncompleteError{Reason: err.Error()}
-	}
-	return takeCensus(ctx, c.node)
+	return report.Listing, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -113,7 +114,7 @@ func TestListingFailsUntilALostDiskReturns(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.wantAll()
 
-		time.Sleep(reviewLossesEvery)
+		time.Sleep(gather.ReviewLossesEvery)
 		if err := c.nodes[2].Leave(c.t.Context()); err != nil {
 			c.t.Error(err)
 		}

@@ -9,7 +9,7 @@ import (
 // does not use them any more.
 func (n *Node) membersChanged(v membership.View) {
 	n.sharers.Update()
-	n.losses.SawMembers(v.Members)
+	n.gatherer.Witness.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
 	n.cluster.ShowMembers()
 	n.pool.Prune()

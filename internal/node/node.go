@@ -33,8 +33,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
-	"github.com/ringlimit/ringlimit/internal/usage/listing"
-	"github.com/ringlimit/ringlimit/internal/usage/search"
+	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -80,10 +79,7 @@ type Node struct {
 	namer      *rules.Namer   // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
-	denials    search.Denials
-	aliases    search.Aliases
-	garbage    listing.Collector
-	losses     losses
+	gatherer   *gather.Gatherer // for listings and searches
 	overdue    overdueOwners
 
 	history       *history.Log

@@ -104,19 +104,12 @@ func TestRetriedRestoreKeepsLaterChanges(t *testing.T) {
 
 var errInterrupted = errors.New("interrupted")
 
-// interruptedFlush writes the counters to disk, and then fails.
-type interruptedFlush struct{ backup.Counters }
-
-func (f interruptedFlush) Flush(ctx context.Context) error {
-	return errors.Join(f.Counters.Flush(ctx), errInterrupted)
-}
-
 func TestRetriedRestoreKeepsLaterRefunds(t *testing.T) {
 	withPlansBackup(t, func(target *site, file []byte) {
 		// The first attempt ends when it has sent the counters, before its last step.
 		t, n, alice := target.t, target.nodes[0], secretKey("alice")
 		first := n.Backups()
-		first.Counters = interruptedFlush{first.Counters}
+		first.Flush = func(ctx context.Context) error { return errors.Join(n.flushCluster(ctx), errInterrupted) }
 		if _, err := first.Restore(t.Context(), bytes.NewReader(file), backup.RestoreOptions{}); !errors.Is(err, errInterrupted) {
 			t.Fatalf("the first attempt returned %v", err)
 		}

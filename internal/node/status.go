@@ -104,7 +104,8 @@ func (n *Node) report() *watch.Report {
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = watch.NewHistory(n.history.Items(), n.id())
 	r.RulesVersion = n.RulesSummary().Version
-	r.Listing = n.losses.report(n)
+	r.Listing = n.gatherer.Losses()
+	r.Listing.InPlace = n.inPlace()
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),
 		Warnings:    n.Warnings(),

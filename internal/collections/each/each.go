@@ -16,12 +16,12 @@ func Map[Item, Result any](items []Item, do func(Item) Result) []Result {
 }
 
 // AtOnce calls do for all items concurrently, and waits for all calls, even if some fail.
-func AtOnce[Item any](items []Item, do func(Item) error) []error {
-	errs := make([]error, len(items))
+func AtOnce[Item, Result any](items []Item, do func(Item) Result) []Result {
+	results := make([]Result, len(items))
 	var calls sync.WaitGroup
 	for i, item := range items {
-		calls.Go(func() { errs[i] = do(item) })
+		calls.Go(func() { results[i] = do(item) })
 	}
 	calls.Wait()
-	return errs
+	return results
 }

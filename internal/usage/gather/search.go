@@ -1,81 +1,73 @@
-package node
+package gather
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// searchOwn searches this node's counters for a caller that places counters by the given seed.
-func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) search.Answer {
-	before := n.place.Seed()
-	answer := search.Scan(ctx, n.table, n.params.Partitions, n.clock.Now, q)
-	if before != seed || n.place.Seed() != seed {
+// searchOwn searches this node's counters for a caller that began with the given seed.
+func (g *Gatherer) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) search.Answer {
+	before := g.seed()
+	answer := search.Scan(ctx, g.Table, g.Partitions, g.Now, q)
+	if before != seed || g.seed() != seed {
 		return search.Answer{}
 	}
-	answer.Denials = n.denials.Of(n.clock.Now(), q)
-	answer.Aliases = append(n.aliases.Of(n.clock.Now(), q), answer.Aliases...)
+	answer.Denials = g.Denials.Of(g.Now(), q)
+	answer.Aliases = append(g.Aliases.Of(g.Now(), q), answer.Aliases...)
 	return answer
 }
 
-// aliasTable returns the cluster's counters as the place for aliases.
-func (n *Node) aliasTable() search.AliasTable {
-	return search.AliasTable{
-		Now:        n.clock.Now,
-		DecideEach: n.router.DecideEach,
-	}
-}
-
-// answerSearch is searchOwn for another member.
-func (n *Node) answerSearch(ctx context.Context, in *peerpb.SearchRequest) *peerpb.SearchResponse {
+// AnswerSearch searches this node's counters for another member.
+func (g *Gatherer) AnswerSearch(ctx context.Context, in *peerpb.SearchRequest) *peerpb.SearchResponse {
 	q := search.Query{
-		Clients:    textsOf(in.GetClients()),
-		Accounts:   textsOf(in.GetAccounts()),
-		Addresses:  textsOf(in.GetAddresses()),
-		Attributes: textsOf(in.GetAttributes()),
-		Networks:   textsOf(in.GetNetworks()),
+		Clients:    each.Map(in.GetClients(), toText),
+		Accounts:   each.Map(in.GetAccounts(), toText),
+		Addresses:  each.Map(in.GetAddresses(), toText),
+		Attributes: each.Map(in.GetAttributes(), toText),
+		Networks:   each.Map(in.GetNetworks(), toText),
 		AllAliases: in.GetAllAliases(),
 	}
-	answer := n.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
+	answer := g.searchOwn(ctx, owner.Seed(in.GetSeed()), &q)
 	return encodeAnswer(&answer)
 }
 
-func (c *listedCluster) Members() []membership.NodeID {
-	ids := []membership.NodeID{c.node.id()}
-	for _, m := range c.node.others() {
+func (r *reader) Members() []membership.NodeID {
+	ids := []membership.NodeID{r.Roster.ID()}
+	for _, m := range r.Roster.Others() {
 		ids = append(ids, m.ID)
 	}
 	return ids
 }
 
-func (c *listedCluster) Search(ctx context.Context, id membership.NodeID, q *search.Query) (search.Answer, error) {
-	seed := c.known.Place.Seed()
-	if id == c.node.id() {
-		return c.node.searchOwn(ctx, seed, q), nil
+func (r *reader) Search(ctx context.Context, id membership.NodeID, q *search.Query) (search.Answer, error) {
+	seed := r.known.Place.Seed()
+	if id == r.Roster.ID() {
+		return r.searchOwn(ctx, seed, q), nil
 	}
-	member, found := c.node.pool.Member(id)
+	member, found := r.Pool.Member(id)
 	if !found {
-		return search.Answer{}, errors.New("is not a member")
+		return search.Answer{}, errNotMember
 	}
-	out, err := c.node.pool.Search(ctx, member, &peerpb.SearchRequest{
+	out, err := r.Pool.Search(ctx, member, &peerpb.SearchRequest{
 		Seed:       uint64(seed),
-		Clients:    bytesOf(q.Clients),
-		Accounts:   bytesOf(q.Accounts),
-		Addresses:  bytesOf(q.Addresses),
-		Attributes: bytesOf(q.Attributes),
-		Networks:   bytesOf(q.Networks),
+		Clients:    each.Map(q.Clients, toBytes),
+		Accounts:   each.Map(q.Accounts, toBytes),
+		Addresses:  each.Map(q.Addresses, toBytes),
+		Attributes: each.Map(q.Attributes, toBytes),
+		Networks:   each.Map(q.Networks, toBytes),
 		AllAliases: q.AllAliases,
 	})
 	if err != nil {
 		return search.Answer{}, err
 	}
-	return decodeAnswer(out, c.Partitions())
+	return decodeAnswer(out, r.Partitions())
 }
 
 func encodeAnswer(answer *search.Answer) *peerpb.SearchResponse {
@@ -135,16 +127,5 @@ func decodeAnswer(in *peerpb.SearchResponse, partitions int) (answer search.Answ
 	return answer, nil
 }
 
-func textsOf(values [][]byte) (texts []string) {
-	for _, value := range values {
-		texts = append(texts, string(value))
-	}
-	return texts
-}
-
-func bytesOf(texts []string) (values [][]byte) {
-	for _, text := range texts {
-		values = append(values, []byte(text))
-	}
-	return values
-}
+func toText(value []byte) string { return string(value) }
+func toBytes(text string) []byte { return []byte(text) }
