@@ -72,15 +72,15 @@ type Node struct {
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	regions    *region.Regions
-	regionPort net.Listener // nil: other regions connect to other nodes
-	place      *owner.Place // where counters lie
+	regionPort net.Listener  // nil: other regions connect to other nodes
+	lenders    region.Owners // for other regions
+	place      *owner.Place  // where counters lie
 	rules      *live.Rules
 	hiding     *hiding.Policy // of the keys that the rules name
 	namer      *rules.Namer   // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
 	gatherer   *gather.Gatherer // for listings and searches
-	overdue    overdueOwners
 
 	history       *history.Log
 	historyKeeper *history.Keeper

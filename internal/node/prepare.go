@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 const (
@@ -50,7 +51,10 @@ func (p *preparer) prepare(set *rules.Set) {
 func (p *preparer) learn(set *rules.Set, added []*algorithm.Rule) {
 	var learnt []*algorithm.Rule
 	for _, rule := range slices.AppendSeq(added, set.AddressLimits()) {
-		learnt = append(learnt, p.node.partOf(rule))
+		if rule.Scope == limit.ScopeGlobal {
+			rule = p.node.regions.Part(rule)
+		}
+		learnt = append(learnt, rule)
 	}
 	for _, name := range set.Domains() {
 		learnt = append(learnt, set.Domain(name).AuxiliaryRules()...)

@@ -6,13 +6,10 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/internal/region"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
-	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -33,7 +30,7 @@ func (n *Node) newRegions() *region.Regions {
 		Spread:       n.rulesSpread,
 		Naming:       n.naming,
 		Table:        n.table,
-		Lend:         n.lendToRegion,
+		Lend:         n.lenders.Lend,
 		Reset: func(ctx context.Context, from string, counters []algorithm.Charge) error {
 			return n.ResetForRegion(ctx, from, counters) // the view is made later
 		},
@@ -90,46 +87,4 @@ func (n *Node) naming() string {
 		hash = n.namer.Hash("")
 	}
 	return fmt.Sprint(n.cfg.Names, n.cfg.IgnorePathCase, n.ipv6Prefix(), hash) + region.NamingSuffix
-}
-
-// lendToRegion passes the requests of another region on to the owners of their counters.
-func (n *Node) lendToRegion(ctx context.Context, requests []borrow.Request) []*borrow.Reply {
-	places := map[membership.NodeID][]int{}
-	for i := range requests {
-		if _, id, ok := n.router.Locate(requests[i].Counter); ok {
-			places[id] = append(places[id], i)
-		}
-	}
-	replies := make([]*borrow.Reply, len(requests))
-	var asking sync.WaitGroup
-	for id, places := range places {
-		asking.Go(func() {
-			theirs := make([]borrow.Request, len(places))
-			for k, i := range places {
-				theirs[k] = requests[i]
-			}
-			for k, reply := range n.lendAt(ctx, id, theirs) {
-				replies[places[k]] = reply
-			}
-		})
-	}
-	asking.Wait()
-	return replies
-}
-
-// lendAt returns no replies if the owner cannot be asked. The borrower asks again.
-func (n *Node) lendAt(ctx context.Context, id membership.NodeID, requests []borrow.Request) []*borrow.Reply {
-	if id == n.id() {
-		return n.server.Lend(ctx, requests)
-	}
-	replies, _ := n.overdue.limit(n.pool.Borrow)(ctx, id, requests)
-	return replies
-}
-
-// partOf returns this region's share of a global rule, and any other rule unchanged.
-func (n *Node) partOf(rule *algorithm.Rule) *algorithm.Rule {
-	if rule.Scope != limit.ScopeGlobal {
-		return rule
-	}
-	return n.regions.Part(rule)
 }

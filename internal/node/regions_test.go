@@ -243,7 +243,7 @@ func TestARegionTouchesOnlyGlobalCounters(t *testing.T) {
 		asked := borrow.Request{Counter: m.Winners[0].Counter, Rule: quota.Winners[0].Rule.ID(), Region: true, Lease: 1, Number: 1, Want: 1}
 		right := asked
 		right.Counter = quota.Winners[0].Counter
-		if replies := a[0].lendToRegion(t.Context(), []borrow.Request{asked, right}); replies[0] != nil || replies[1].Right != 1 {
+		if replies := a[0].lenders.Lend(t.Context(), []borrow.Request{asked, right}); replies[0] != nil || replies[1].Right != 1 {
 			t.Errorf("%+v, %+v", replies[0], replies[1])
 		}
 	})

@@ -7,6 +7,7 @@
 //	link      the connection to one other region, and the hello on it
 //	borrowing carries the requests of the table's accounts
 //	server    answers other regions
+//	owners    passes their requests on to the owners in this cluster
 //	status    what an operator is told
 //
 // When and how much is borrowed is in package internal/lease/borrow; what is lent, in owner/lease.go.

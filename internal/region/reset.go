@@ -3,13 +3,14 @@ package region
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // resetsPerCall is how many counters one message resets. It leaves room for the longest names.
@@ -24,18 +25,13 @@ func (r *Regions) Reset(ctx context.Context, counters []algorithm.Charge) (unrea
 		own = p.history.Region
 	}
 	list := p.set.Regions()
-	failed := make([]bool, len(list))
-	var calling sync.WaitGroup
-	for i, other := range list {
+	failed := each.AtOnce(list, func(other rules.Region) bool {
 		if other.Name == own || other.Gone {
-			continue
+			return false
 		}
-		calling.Go(func() {
-			l := r.links.Load().to(other.Name)
-			failed[i] = l == nil || !l.reset(ctx, counters)
-		})
-	}
-	calling.Wait()
+		l := r.links.Load().to(other.Name)
+		return l == nil || !l.reset(ctx, counters)
+	})
 	for i, other := range list {
 		if failed[i] {
 			unreached = append(unreached, other.Name)

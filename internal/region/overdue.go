@@ -1,4 +1,4 @@
-package node
+package region
 
 import (
 	"context"
@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward"
-	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -44,17 +42,6 @@ func (o *overdueOwners) ask(ctx context.Context, id membership.NodeID, call func
 			o.since = map[membership.NodeID]time.Time{}
 		}
 		o.since[id] = time.Now()
-	}
-}
-
-// limit returns a Borrow that calls its owners through ask.
-func (o *overdueOwners) limit(borrowFrom forward.Borrow) forward.Borrow {
-	return func(ctx context.Context, id membership.NodeID, requests []borrow.Request) (replies []*borrow.Reply, err error) {
-		o.ask(ctx, id, func(ctx context.Context) error {
-			replies, err = borrowFrom(ctx, id, requests)
-			return err
-		})
-		return replies, err
 	}
 }
 
