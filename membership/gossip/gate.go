@@ -66,7 +66,7 @@ func (g *gate) accept() {
 	for {
 		select {
 		case c := <-g.Transport.StreamCh():
-			go g.admit(&patientConn{Conn: c, patience: g.probePatience})
+			go g.admit(c)
 		case <-g.done:
 			return
 		}
@@ -75,7 +75,8 @@ func (g *gate) accept() {
 
 // admit passes a stream on to memberlist, unless it comes from another cluster or an outdated node, or is too
 // large.
-func (g *gate) admit(c net.Conn) {
+func (g *gate) admit(stream net.Conn) {
+	c := &patientConn{Conn: stream, patience: g.probePatience}
 	_ = c.SetDeadline(time.Now().Add(g.timeout)) // if this fails, so does reading
 	r := bufio.NewReaderSize(io.LimitReader(c, maxStreamBytes), labelHead+memberlist.LabelMaxSize+peekedBytes)
 	if _, err := r.Peek(1); err != nil { // a probe of the port, or somebody who has given up

@@ -51,7 +51,7 @@ type Gossip struct {
 	// ops guards memberlist's UpdateNode, Leave and Shutdown: UpdateNode races with itself, and
 	// Leave after Shutdown panics.
 	ops    channelMutex
-	left   atomic.Bool // set under ops
+	left   atomic.Bool // set under ops; read it without, because ops is held while memberlist sends an announcement
 	unsent bool        // the latest state may not have been sent; guarded by ops
 
 	ctx    context.Context // ends with Close
@@ -128,9 +128,6 @@ func (g *Gossip) Addr() string {
 	return g.addr.String()
 }
 
-// ListenAddr returns the IP address on which this node listens, with the port at which others reach it.
-func (g *Gossip) ListenAddr() netip.AddrPort { return netip.AddrPortFrom(g.bindAddr, g.addr.Port()) }
-
 // Announce announces this node's state. seq orders announcements: one with a lower sequence
 // than the last is too late, and is dropped. Announce waits up to a second until the
 // announcement is sent; if that takes longer, it still spreads.
@@ -163,7 +160,7 @@ func (g *Gossip) update(f func()) error {
 // error is only logged, because the wait may time out although the announcement was sent.
 func (g *Gossip) spread(s membership.State, seq uint64) {
 	if g.roster.announce(s, seq) {
-		g.scheduleRepeat()
+		timing.Signal(g.announced)
 		err := g.list.UpdateNode(spreadTimeout)
 		g.unsent = err != nil
 		if err != nil {
@@ -178,14 +175,10 @@ func (g *Gossip) spread(s membership.State, seq uint64) {
 func (g *Gossip) Update(change func(*membership.Member)) error {
 	return g.update(func() {
 		if g.roster.update(change) {
-			g.scheduleRepeat()
+			timing.Signal(g.announced)
 			_ = g.list.UpdateNode(time.Nanosecond) // the error only means that it has not been sent yet
 		}
 	})
-}
-
-func (g *Gossip) scheduleRepeat() {
-	timing.Signal(g.announced)
 }
 
 // repeatAnnouncements announces everything a second time, a moment later. memberlist v0.7.0 can

@@ -37,7 +37,7 @@ func (g *Gossip) isOwnAddress(addr netip.AddrPort) bool {
 // claimHome waits until the home port is free, and accepts joins there until the node is closed.
 func (g *Gossip) claimHome() {
 	lastJoining := time.Now()
-	for pause := claimHomeEvery; timing.Sleep(g.ctx, pause) == nil && !g.hasLeft(); {
+	for pause := claimHomeEvery; timing.Sleep(g.ctx, pause) == nil && !g.left.Load(); {
 		transport, err := g.openHome()
 		if err == nil {
 			g.hasHome.Store(true)
@@ -73,7 +73,7 @@ func (g *Gossip) acceptAtHome(transport memberlist.Transport) {
 	for {
 		select {
 		case c := <-transport.StreamCh():
-			go g.gate.admit(&patientConn{Conn: c, patience: g.gate.probePatience})
+			go g.gate.admit(c)
 		case <-transport.PacketCh(): // meant for the process that had the port
 		case <-down:
 			return

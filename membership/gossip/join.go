@@ -44,7 +44,7 @@ func (e *joinError) Unwrap() error { return e.Cause }
 // If the cluster has another ring placement, the error is ErrPlacement, at once. Any other
 // error has the error of each address. See also Search.
 func (g *Gossip) Join(ctx context.Context) error {
-	if g.ctx.Err() != nil || g.hasLeft() {
+	if g.ctx.Err() != nil || g.left.Load() {
 		return ErrClosed
 	}
 	if !g.joinCalled.Load() {
@@ -58,7 +58,7 @@ func (g *Gossip) Join(ctx context.Context) error {
 	if len(g.joinAddresses) == 0 {
 		return nil
 	}
-	defer g.hurry()
+	defer timing.Signal(g.joined) // rejoin looks at once whether an address has not been tried yet
 	g.joining.Add(1)
 	defer g.joining.Add(-1)
 	for {
@@ -80,11 +80,6 @@ func (g *Gossip) Join(ctx context.Context) error {
 	}
 }
 
-// hurry has rejoin look at once whether an address has not been tried yet.
-func (g *Gossip) hurry() {
-	timing.Signal(g.joined)
-}
-
 // rejoin regularly dials join addresses and lost members that are not in the view. Nothing else
 // heals a partition once memberlist has forgotten the other side.
 func (g *Gossip) rejoin() {
@@ -98,7 +93,7 @@ func (g *Gossip) rejoin() {
 		case <-g.ctx.Done():
 			return
 		}
-		if g.hasLeft() {
+		if g.left.Load() {
 			return
 		}
 		g.try(g.ctx)
@@ -119,10 +114,6 @@ func (g *Gossip) rejoinPause(age time.Duration) time.Duration {
 	}
 	return min(max(age/backoffDivisor, retryJoin), usual)
 }
-
-// hasLeft reports whether we have left. It does not wait for ops, which is held while
-// memberlist sends an announcement.
-func (g *Gossip) hasLeft() bool { return g.left.Load() }
 
 // try dials a few addresses at once that are not members. It returns as soon as one answers,
 // because that one knows all others, or when ctx ends. Close waits for the dials that are left.
@@ -183,7 +174,7 @@ func (g *Gossip) dial(ctx context.Context, addrs []netip.AddrPort, last bool) (a
 }
 
 func mayWantAnotherKey(err error) bool {
-	return errors.Is(err, errOtherSecret) || errors.Is(err, ErrKeptOutToo)
+	return errors.Is(err, ErrOtherSecret) || errors.Is(err, ErrKeptOutToo)
 }
 
 // joinAt exchanges member lists with one address. A silent address takes TCPTimeout, and memberlist accepts

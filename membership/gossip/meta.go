@@ -145,10 +145,9 @@ func decodeMeta(b []byte) (membership.Member, error) {
 	rest := b[metaFixed:]
 	var id string
 	for _, s := range []*string{&id, &m.Peer, &m.HTTP} {
-		if len(rest) == 0 || len(rest) < 1+int(rest[0]) {
+		if !takeString(&rest, s) {
 			return membership.Member{}, errMeta
 		}
-		*s, rest = string(rest[1:1+int(rest[0])]), rest[1+int(rest[0]):]
 	}
 	if !decodeTail(&m, rest) {
 		return membership.Member{}, errMeta
@@ -168,11 +167,7 @@ func decodeTail(m *membership.Member, b []byte) bool {
 		}
 		*n, b = binary.LittleEndian.Uint64(b), b[8:]
 	}
-	if len(b) == 0 || len(b) < 1+int(b[0]) {
-		return len(b) == 0
-	}
-	m.Version, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
-	if len(b) < metaTrust {
+	if !takeString(&b, &m.Version) || len(b) < metaTrust {
 		return len(b) == 0
 	}
 	m.Seed = binary.LittleEndian.Uint64(b)
@@ -180,25 +175,26 @@ func decodeTail(m *membership.Member, b []byte) bool {
 		m.Secrets[i] = binary.LittleEndian.Uint32(b[8+4*i:])
 	}
 	b = b[metaTrust:]
-	if len(b) == 0 || len(b) < 1+int(b[0]) {
+	if !takeString(&b, &m.Zone) {
 		return len(b) == 0
 	}
-	m.Zone, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
-	if len(b) >= 2 {
-		m.Memory = binary.LittleEndian.Uint16(b)
-		m.JoinName, m.HomePort = decodeJoinNameAndPort(b[2:])
+	if len(b) < 2 { // from here on, a partial field counts as missing
+		return true
+	}
+	m.Memory, b = binary.LittleEndian.Uint16(b), b[2:]
+	if takeString(&b, &m.JoinName) && len(b) >= 2 {
+		m.HomePort = binary.LittleEndian.Uint16(b)
 	}
 	return true
 }
 
-// decodeJoinNameAndPort returns the join name and the home port. Each is zero if b lacks it, or has only a part of it.
-func decodeJoinNameAndPort(b []byte) (name string, port uint16) {
-	if len(b) == 0 || len(b) < 1+int(b[0]) {
-		return "", 0
+// takeString moves the string at the start of b to s. If b has no whole string, it changes nothing and reports false.
+func takeString(b *[]byte, s *string) bool {
+	if len(*b) == 0 || len(*b) <= int((*b)[0]) {
+		return false
 	}
-	name, b = string(b[1:1+int(b[0])]), b[1+int(b[0]):]
-	if len(b) < 2 {
-		return name, 0
-	}
-	return name, binary.LittleEndian.Uint16(b)
+	end := 1 + int((*b)[0])
+	*s = string((*b)[1:end])
+	*b = (*b)[end:]
+	return true
 }

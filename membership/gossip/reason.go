@@ -26,20 +26,19 @@ var ErrSelf error = &reason{text: "this is the node itself", nobody: true}
 var ErrUntried error = &reason{text: "no answer yet"}
 
 // ErrNoHost is the reason in Search.Errors for a name that DNS does not know.
-var ErrNoHost error = errNoHost
+var ErrNoHost = &reason{text: "no such host", nobody: true}
 
 // ErrNoGossip is the reason in Search.Errors at an address where another kind of service answers.
-var ErrNoGossip error = errNoGossip
+var ErrNoGossip = &reason{text: "is not the gossip port of a node", refused: true}
 
 // ErrOtherSecret is the reason in Search.Errors at the address of a node that has none of this node's secrets.
-var ErrOtherSecret error = errOtherSecret
+var ErrOtherSecret = &reason{text: "has a different secret", refused: true}
 
 // ErrKeptOutToo is the reason in Search.Errors at the address of a node that refuses this node, but has no counters,
 // because it is kept out itself. Nodes send its text to each other and recognize it, so the text must not change.
 var ErrKeptOutToo error = &reason{text: "has a different secret or cluster name, and is waiting to join a cluster", refused: true}
 
 var (
-	errNoHost       = &reason{text: "no such host", nobody: true}
 	errNoServer     = &reason{text: "the name server does not answer"}
 	errClosedPort   = &reason{text: "connection refused", nobody: true}
 	errReused       = &reason{text: "another node has this address now", nobody: true}
@@ -56,12 +55,10 @@ var (
 	errOutdated       = &reason{text: "runs a version before " + level.PreviousRelease + "; " + level.UpgradeAdvice, refused: true}
 	errBesideOutdated = &reason{text: "is in a cluster with a node that " + errOutdated.text, refused: true}
 
-	errOtherSecret = &reason{text: "has a different secret", refused: true}
-	errHasSecret   = &reason{text: "has a secret, and this node has none", refused: true}
-	errNoSecret    = &reason{text: "does not use this node's secret: it has no secret, or is not the gossip port of a node", refused: true}
-	errNoGossip    = &reason{text: "is not the gossip port of a node", refused: true}
-	errTooLarge    = &reason{text: "sent a gossip message that is compressed, or has more than 4 MiB or 10,000 members", refused: true}
-	errOtherRing   = &reason{text: "has a different ring placement: " + ErrPlacement.Error(), refused: true}
+	errHasSecret = &reason{text: "has a secret, and this node has none", refused: true}
+	errNoSecret  = &reason{text: "does not use this node's secret: it has no secret, or is not the gossip port of a node", refused: true}
+	errTooLarge  = &reason{text: "sent a gossip message that is compressed, or has more than 4 MiB or 10,000 members", refused: true}
+	errOtherRing = &reason{text: "has a different ring placement: " + ErrPlacement.Error(), refused: true}
 )
 
 func isNobody(err error) bool {
@@ -88,7 +85,7 @@ func explainLookup(err error) error {
 	case !ok:
 		return err
 	case dns.IsNotFound:
-		return errNoHost
+		return ErrNoHost
 	case dns.IsTimeout:
 		return errNoServer
 	}
@@ -107,7 +104,7 @@ var memberlistErrors = []struct {
 	{"EOF", errHungUp},
 	{errno.Reset.Error(), errHungUp},
 	{errno.BrokenPipe.Error(), errHungUp},
-	{"no installed keys could decrypt the message", errOtherSecret},
+	{"no installed keys could decrypt the message", ErrOtherSecret},
 	{"remote state is encrypted and encryption is not configured", errHasSecret},
 	{"encryption is configured but remote state is not encrypted", errNoSecret},
 	{errOtherCluster.text, errOtherCluster},
@@ -124,7 +121,7 @@ func explain(text string) *reason {
 		}
 	}
 	if strings.Contains(text, "eceived invalid msgType") || strings.Contains(text, "discarding stream with unacceptable label") {
-		return errNoGossip
+		return ErrNoGossip
 	}
 	return nil
 }

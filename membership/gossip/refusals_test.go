@@ -161,7 +161,7 @@ func TestOtherProtocolsAtTheGossipPort(t *testing.T) {
 					w.sendStream(nil)
 					time.Sleep(time.Second)
 				}
-				if got := refused(t, n); !slices.Equal(got, []string{"10.0.0.66 " + errNoGossip.text}) {
+				if got := refused(t, n); !slices.Equal(got, []string{"10.0.0.66 " + ErrNoGossip.text}) {
 					t.Errorf("logged %q", got)
 				}
 			})

@@ -53,10 +53,6 @@ func newRoster(self membership.Member) *roster {
 	}
 }
 
-func (r *roster) markDirty() {
-	timing.Signal(r.dirty)
-}
-
 // put records a boot that joined or changed.
 func (r *roster) put(name string, m membership.Member, addr netip.AddrPort, now time.Time) {
 	r.mu.Lock()
@@ -74,7 +70,7 @@ func (r *roster) put(name string, m membership.Member, addr netip.AddrPort, now 
 	isBack := func(a netip.AddrPort, l lostNode) bool { return a == addr || l.id == m.ID }
 	maps.DeleteFunc(r.lost, isBack)
 	maps.DeleteFunc(r.left, isBack)
-	r.markDirty()
+	timing.Signal(r.dirty)
 }
 
 // remove removes a boot. It remembers the address, unless the node has a successor.
@@ -86,7 +82,7 @@ func (r *roster) remove(name string, now time.Time) {
 		return
 	}
 	delete(r.live, name)
-	r.markDirty()
+	timing.Signal(r.dirty)
 	if gone.member.ID == r.self.ID || r.hasSuccessor(gone) {
 		return
 	}
@@ -147,7 +143,7 @@ func (r *roster) announce(s membership.State, seq uint64) bool {
 		return false
 	}
 	r.self.State, r.self.Seq = s, seq
-	r.markDirty()
+	timing.Signal(r.dirty)
 	return true
 }
 
@@ -167,7 +163,7 @@ func (r *roster) update(change func(*membership.Member)) bool {
 	if r.self == before {
 		return false
 	}
-	r.markDirty()
+	timing.Signal(r.dirty)
 	return true
 }
 

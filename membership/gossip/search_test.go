@@ -174,7 +174,7 @@ func TestRefusingAddressIsDroppedWithItsName(t *testing.T) {
 		stays bool
 	}{
 		"other address": {targets{listed: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.2:7703")}}, false},
-		"no such host":  {targets{unresolved: map[string]error{"nodes": errNoHost}}, false},
+		"no such host":  {targets{unresolved: map[string]error{"nodes": ErrNoHost}}, false},
 		"no answer":     {targets{unresolved: map[string]error{"nodes": errNoServer}}, true},
 	} {
 		s := newSearch(&refusals{log: slog.New(slog.DiscardHandler)}, false)
