@@ -152,16 +152,10 @@ func (n *Node) hasLimits() bool {
 	return len(sample) > 0
 }
 
-// CallerMistake counts a connection or request that a server turned away. Wrong credentials have a count and a metric
-// of their own.
+// CallerMistake counts a connection or request that a server turned away.
 func (n *Node) CallerMistake(mistake status.Mistake) {
-	if mistake != status.WrongCredentials {
-		n.recorder.CallerMistake(mistake)
-		n.metrics.CallerMistake(mistake)
-		return
-	}
-	n.recorder.CallerRejected()
-	n.metrics.CallerRejected()
+	n.recorder.CallerMistake(mistake)
+	n.metrics.CallerMistake(mistake)
 }
 
 // Warnings lists what an operator should correct although the node is ready, such as

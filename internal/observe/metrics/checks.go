@@ -21,6 +21,7 @@ type checks struct {
 	callers callerLimits
 	rules   atomic.Pointer[ruleCounts]          // in force
 	label   atomic.Pointer[func(string) string] // see SetRuleLabel
+	turn    atomic.Uint32                       // the stripes are given out in turn
 }
 
 func newChecks(borrows bool) *checks {
@@ -45,7 +46,7 @@ func (c *checks) RuleLabel(fullName string) string {
 
 // Stripe is for a goroutine, or for something pooled, that is about to count: it counts
 // in a part of each counter that few others use.
-func (c *checks) Stripe() int { return c.series.stripe() }
+func (c *checks) Stripe() int { return int(c.turn.Add(1) % stripes) }
 
 // Decided counts a verdict of each of the request's limits, on the caller's stripe. A
 // request that no rule matches is not limited, and not counted.
@@ -83,6 +84,16 @@ func (c *checks) count(v *limit.Verdict, stripe int) {
 // RulesChanged lets go of the rules that were in force. What was counted by them
 // stays visible: it was counted.
 func (c *checks) RulesChanged() { c.rules.Store(new(ruleCounts)) }
+
+// ForgetRules is like RulesChanged for some rules only. The checks of all other rules keep their
+// fast path.
+func (c *checks) ForgetRules(rules []*algorithm.Rule) {
+	counts := c.rules.Load()
+	for _, r := range rules {
+		counts.all.Delete(r)
+		counts.near[uint64(r.ID())%uint64(len(counts.near))].Store(nil)
+	}
+}
 
 // maxBegun is how many rules have series before their first check. The rules that
 // thousands of clients have of their own mostly share their names; if they do not,
@@ -189,7 +200,6 @@ type ruleCount struct {
 type counterVec struct {
 	*meter.Metric
 	series sync.Map // of checkLabels to *counter
-	turn   atomic.Uint32
 
 	expecting sync.Mutex
 	expected  atomic.Pointer[map[checkLabels]bool] // shown as 0 while they have no counter
@@ -240,15 +250,14 @@ func (v *counterVec) expect(labels map[checkLabels]bool) (gone bool) {
 	defer v.expecting.Unlock()
 	v.expected.Store(&labels)
 	var idle []any
-	v.series.Range(func(key, value any) bool {
+	for key, value := range v.series.Range {
 		series := value.(*counter)
 		sum := series.sum()
 		if !labels[key.(checkLabels)] && sum == series.seen {
 			idle = append(idle, key)
 		}
 		series.seen = sum
-		return true
-	})
+	}
 	if len(idle) <= maxUnexpected {
 		return false
 	}
@@ -257,9 +266,6 @@ func (v *counterVec) expect(labels map[checkLabels]bool) (gone bool) {
 	}
 	return true
 }
-
-// stripe gives the stripes out in turn.
-func (v *counterVec) stripe() int { return int(v.turn.Add(1) % stripes) }
 
 // of finds or makes the series of these labels.
 func (v *counterVec) of(labels checkLabels) *counter {
@@ -291,12 +297,11 @@ func (v *counterVec) addSeries(s *meter.Scrape) {
 			s.Add(0, v.values(labels)...)
 		}
 	}
-	v.series.Range(func(key, value any) bool {
+	for key, value := range v.series.Range {
 		if labels := key.(checkLabels); !expected[labels] {
 			v.add(s, labels, value.(*counter))
 		}
-		return true
-	})
+	}
 }
 
 func (v *counterVec) add(s *meter.Scrape, labels checkLabels, series *counter) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward/fallback/reports"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/membership"
@@ -16,7 +17,7 @@ type Node struct {
 	Borrows   bool // it admits by leases
 	Leases    func() int
 	Holds     func() int // of its own requests
-	Reports   Reports
+	Reports   *reports.Queue
 	Region    func() *status.Region // gives nil if the cluster is no region
 	Network   func() status.Network
 	Members   func() []membership.Member
@@ -35,12 +36,6 @@ type Node struct {
 	Warnings   func() []string // those that the status shows
 	Waiting    func() string   // why the node does not serve yet, or ""
 	HasLimits  func() bool     // it has rules, or its program has limits in code
-}
-
-// Reports is the queue of fallback reports.
-type Reports interface {
-	Bytes() int64
-	Dropped() int64
 }
 
 func (n *Node) metrics() []*meter.Metric {

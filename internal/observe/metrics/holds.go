@@ -7,17 +7,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// holdEnds counts how the holds of this node's requests have ended.
-type holdEnds struct {
-	settled, expired counter
-	lost             *meter.Number
-}
-
-func newHoldEnds() *holdEnds {
-	return &holdEnds{lost: meter.NewCounter("ringlimit_settles_lost_total",
-		"Holds whose final cost may not have been counted. This node tried for at least a minute to report the cost, but the counter's owner did not answer.")}
-}
-
 // The sides of what was held on which a cost can be.
 const (
 	less = iota
@@ -39,9 +28,9 @@ func (c *checks) settledLabels(r *algorithm.Rule, side int) checkLabels {
 // that the caller has just had.
 func (m *Metrics) HoldEnded(e hold.End) {
 	if e.Expired {
-		m.ends.expired.inc(e.Partition)
+		m.holdsExpired.inc(e.Partition)
 	} else {
-		m.ends.settled.inc(e.Partition)
+		m.holdsSettled.inc(e.Partition)
 	}
 	if e.Cost == e.Held || e.Rule.Algorithm == limit.Concurrency {
 		return
@@ -60,11 +49,11 @@ func (m *Metrics) HoldEnded(e hold.End) {
 }
 
 // SettlesLost counts settles that were given up.
-func (m *Metrics) SettlesLost(n int) { m.ends.lost.Add(int64(n)) }
+func (m *Metrics) SettlesLost(n int) { m.settlesLost.Add(int64(n)) }
 
 func (m *Metrics) holdMetrics() []*meter.Metric {
 	return []*meter.Metric{
-		m.ends.lost.Metric,
+		m.settlesLost.Metric,
 		meter.GaugeFunc("ringlimit_holds",
 			"Open holds (quota reservations) for requests that this node received. A request has one hold per limit. Each hold stays open until the counter's owner confirms the request's final cost.",
 			func() float64 { return float64(m.node.Holds()) }),
@@ -79,8 +68,8 @@ func (m *Metrics) holdMetrics() []*meter.Metric {
 
 func (m *Metrics) addHoldsEnded(s *meter.Scrape) {
 	table := m.node.Counters()
-	s.Add(float64(m.ends.settled.sum()), "settle")
-	s.Add(float64(m.ends.expired.sum()), "ttl")
+	s.Add(float64(m.holdsSettled.sum()), "settle")
+	s.Add(float64(m.holdsExpired.sum()), "ttl")
 	s.Add(float64(table.Abandoned), "holder_gone")
 	s.Add(float64(table.Struck), "report")
 }

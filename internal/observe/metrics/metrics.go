@@ -22,7 +22,6 @@ type Metrics struct {
 	*checks
 	*disk
 	node         Node
-	ends         *holdEnds
 	duration     *meter.Histogram
 	failures     *meter.Vector
 	fallback     *meter.Number
@@ -35,6 +34,9 @@ type Metrics struct {
 	unauthorized *meter.Number
 	mistakes     *meter.Vector
 	resets       *meter.Vector
+	settlesLost  *meter.Number
+
+	holdsSettled, holdsExpired counter // of this node's requests
 }
 
 // New makes the metrics of a node. They read it once they are registered.
@@ -43,7 +45,8 @@ func New(n Node) *Metrics {
 		checks: newChecks(n.Borrows),
 		disk:   newDisk(),
 		node:   n,
-		ends:   newHoldEnds(),
+		settlesLost: meter.NewCounter("ringlimit_settles_lost_total",
+			"Holds whose final cost may not have been counted. This node tried for at least a minute to report the cost, but the counter's owner did not answer."),
 		duration: meter.NewHistogram("ringlimit_check_duration_seconds",
 			"Duration of checks that had to wait, for example for the counter's owner or replica. Other checks take about a microsecond and are not timed.",
 			25*time.Microsecond, 13),
@@ -162,12 +165,12 @@ func (m *Metrics) Reset(err error) {
 // Unidentified counts a request whose client an HTTP server could not identify.
 func (m *Metrics) Unidentified(reason string) { m.unidentified.With(reason).Add(1) }
 
-// CallerRejected counts a request that a server rejected for its credentials.
-func (m *Metrics) CallerRejected() { m.unauthorized.Add(1) }
-
 // CallerMistake counts a connection or request of a misconfigured caller. It ignores mistakes that have no series.
 func (m *Metrics) CallerMistake(mistake status.Mistake) {
-	if slices.Contains(connectionMistakes(), string(mistake)) {
+	switch {
+	case mistake == status.WrongCredentials:
+		m.unauthorized.Add(1)
+	case slices.Contains(connectionMistakes(), string(mistake)):
 		m.mistakes.With(string(mistake)).Add(1)
 	}
 }

@@ -73,13 +73,7 @@ func (m *Remote) count(req *limit.Request, v *limit.Verdict) {
 }
 
 // SetFallback says whether on_failure decides because no server answers.
-func (m *Remote) SetFallback(active bool) {
-	if active {
-		m.fallback.Store(1)
-	} else {
-		m.fallback.Store(0)
-	}
-}
+func (m *Remote) SetFallback(active bool) { m.fallback.Store(int64(oneIf(active))) }
 
 // Unidentified counts a request whose client is unknown.
 func (m *Remote) Unidentified(reason string) { m.unidentified.With(reason).Add(1) }

@@ -57,17 +57,11 @@ var mistakes = [...]struct {
 	},
 }
 
-// mistakeCounts has a count for each entry of mistakes.
-type mistakeCounts [len(mistakes)]windowCount
-
-func (c *mistakeCounts) advance() {
-	for i := range c {
-		c[i].advance()
-	}
-}
-
 // CallerMistake counts a connection or request of a misconfigured caller. It ignores unknown mistakes.
 func (r *Recorder) CallerMistake(kind status.Mistake) {
+	if kind == status.WrongCredentials {
+		r.unauthorized.add()
+	}
 	for i := range mistakes {
 		if mistakes[i].kind == kind {
 			r.mistakes[i].add()

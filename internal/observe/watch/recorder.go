@@ -48,7 +48,7 @@ type Recorder struct {
 	settleLost time.Time
 
 	unauthorized windowCount
-	mistakes     mistakeCounts
+	mistakes     [len(mistakes)]windowCount // a count for each entry of mistakes
 }
 
 // NewRecorder makes a Recorder. Its Advance has to be called every status.Step.
@@ -85,7 +85,9 @@ func (r *Recorder) LastSettleLost() time.Time {
 // Advance ends a step.
 func (r *Recorder) Advance() {
 	r.unauthorized.advance()
-	r.mistakes.advance()
+	for i := range r.mistakes {
+		r.mistakes[i].advance()
+	}
 	r.numbers.advance()
 	r.near.advance()
 	if refused := r.refused.advance(); r.cfg.LogRefusals {

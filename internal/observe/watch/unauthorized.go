@@ -29,10 +29,7 @@ func (c *windowCount) total() (n uint64) {
 	return n
 }
 
-// CallerRejected counts a request that was rejected for its credentials.
-func (r *Recorder) CallerRejected() { r.unauthorized.add() }
-
-// Unauthorized returns the number of such requests in the last status.Window.
+// Unauthorized returns how many requests were rejected for their credentials in the last status.Window.
 func (r *Recorder) Unauthorized() uint64 { return r.unauthorized.total() }
 
 // strayRequests is how many rejections do not make even an idle cluster unhealthy. An operator may forget the token.
