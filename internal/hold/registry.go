@@ -410,11 +410,7 @@ func (r *Registry) Due(now int64) (again []owner.Call, lost int) {
 // Until its owner answers, a partition gets only its share of that number, so that the other partitions soon get their turn.
 func (r *Registry) DueUpTo(now int64, reports int) (again []owner.Call, lost int) {
 	share := min(max(1, reports/len(r.shards)), chargesPerShard)
-	return r.due(now, repeatLimits{total: reports, perSilentShard: share})
-}
-
-func (r *Registry) due(now int64, limits repeatLimits) (again []owner.Call, lost int) {
-	again = r.dueCharges(now, limits)
+	again = r.dueCharges(now, repeatLimits{total: reports, perSilentShard: share})
 	r.eachShard(func(_ int, s *shard) {
 		if s.settling == 0 {
 			return

@@ -101,11 +101,7 @@ func (d *HandoffDecoder) rule(m *peerpb.HoldHandoff_Rule) (*algorithm.Rule, erro
 	if rule := d.rules[key]; rule != nil {
 		return rule, nil
 	}
-	spec, err := algorithm.ParseSpec(m.GetSpec())
-	if err != nil {
-		return nil, err
-	}
-	rule, err := algorithm.NewRule(spec)
+	rule, err := algorithm.ParseRule(m.GetSpec())
 	if err != nil {
 		return nil, err
 	}

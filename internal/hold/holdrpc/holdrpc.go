@@ -93,13 +93,11 @@ func decodeCounters(m *peerpb.Holds, partition int, locate Locate) ([]owner.Hold
 	}
 	rules := make([]*algorithm.Rule, len(m.GetRules()))
 	for i, text := range m.GetRules() {
-		spec, err := algorithm.ParseSpec(text)
-		if err == nil {
-			rules[i], err = algorithm.NewRule(spec)
-		}
+		rule, err := algorithm.ParseRule(text)
 		if err != nil {
 			return nil, err
 		}
+		rules[i] = rule
 	}
 	counters := make([]owner.Hold, len(m.GetCounters()))
 	for i, name := range m.GetCounters() {
