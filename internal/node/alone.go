@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/node/roster"
@@ -14,12 +13,6 @@ func (c *Config) asksForCluster() bool {
 	hasAddress := c.Peer != "" || c.Gossip != "" || c.Advertise != ""
 	expectsOthers := len(c.Join) > 0 || c.Expect != 0 || c.Forwarder || c.Region != nil
 	return hasAddress || expectsOthers
-}
-
-// isPortError reports whether err says that the peer port or the gossip port could not be opened.
-func isPortError(err error) bool {
-	failure, ok := errors.AsType[*ConfigError](err)
-	return ok && (failure.Field == "peer" || failure.Field == "gossip")
 }
 
 // formerMembers returns the other nodes that owned counters when a node last ran on c's data directory.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -27,6 +28,12 @@ type ConfigError struct {
 func (e *ConfigError) Error() string { return e.Field + ": " + e.Err.Error() }
 
 func (e *ConfigError) Unwrap() error { return e.Err }
+
+// isErrorOf reports whether err is a ConfigError about one of the fields.
+func isErrorOf(err error, fields ...string) bool {
+	failure, ok := errors.AsType[*ConfigError](err)
+	return ok && slices.Contains(fields, failure.Field)
+}
 
 // Validate checks the fields as [Start] does, without opening any port or file.
 func (c Config) Validate() error {
@@ -210,11 +217,6 @@ func validSecrets(secrets [][]byte) error {
 	return nil
 }
 
-func isEveryAddress(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return err == nil && ip.IsUnspecified()
-}
-
 // validAddress refuses a listen address that others could not be told.
 func (c Config) validAddress(field, address string) error {
 	if address == "" {
@@ -226,7 +228,7 @@ func (c Config) validAddress(field, address string) error {
 	}
 	ip, err := netip.ParseAddr(host)
 	switch {
-	case c.Advertise == "" && len(c.Join) == 0 && (host == "" || isEveryAddress(host)):
+	case c.Advertise == "" && len(c.Join) == 0 && isWildcard(address):
 		return wrong(field, "%q listens on every address; set advertise to the address at which other nodes reach this node", address)
 	case err == nil:
 		return wrongIf(field, gossip.Reachable(ip))
@@ -241,7 +243,7 @@ func (c Config) validAdvertise() error {
 	}
 	ip, err := netip.ParseAddr(c.Advertise)
 	switch {
-	case isEveryAddress(c.Advertise):
+	case ip.IsUnspecified():
 		return wrong("advertise", "%q is not reachable from other machines; use the address at which they reach this node", c.Advertise)
 	case err == nil:
 		return wrongIf("advertise", gossip.Reachable(ip))

@@ -100,12 +100,6 @@ func markAmbiguous(dir string) error {
 	return os.WriteFile(filepath.Join(dir, ambiguousFile), []byte(ambiguity(dir).Error()+"\n"), 0o600)
 }
 
-// isDataDirError reports whether a start has failed because of the files in the data directory.
-func isDataDirError(err error) bool {
-	failure, ok := errors.AsType[*ConfigError](err)
-	return ok && failure.Field == "data-dir"
-}
-
 // whyForgets returns why a node that should have a default data directory will lose its state, or nil.
 func (n *Node) whyForgets() error {
 	if n.tenancy.ambiguous.Load() {

@@ -23,7 +23,7 @@ func (n *Node) openDisk() {
 		Table:      n.table,
 		Fallback:   n.fallback.Kept(),
 		CopyMemory: budget.Divide(n.cfg.Memory).DiskCopies,
-		Partitions: n.params.Partitions,
+		Partitions: n.cfg.Ring.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
 		Place:      n.place,
 		Rename:     n.renamer(n.cfg.hidesConfiguredKeys()).Rename,

@@ -24,7 +24,7 @@ const longestName = 64
 
 // mayUseFreePorts reports whether a start that failed with err should be repeated on free ports.
 func (c *Config) mayUseFreePorts(err error) bool {
-	return c.Instance != nil && c.Instance.MayUseFreePorts && isPortError(err)
+	return c.Instance != nil && c.Instance.MayUseFreePorts && isErrorOf(err, "peer", "gossip")
 }
 
 // beginOnFreePorts is begin for a node whose ports are taken. It fails if the node finds no member by the deadline.

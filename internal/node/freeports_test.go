@@ -86,7 +86,7 @@ func TestASecondProcessThatFindsNoClusterFails(t *testing.T) {
 		defer stop(t, start(t, cfg))
 		cfg.Secrets = [][]byte{[]byte("the secret of another service")}
 		_, _, err := p.startProcess(t.Context(), cfg)
-		if !isPortError(err) || !strings.Contains(err.Error(), "secret") || !strings.HasSuffix(err.Error(), "address already in use") {
+		if !isErrorOf(err, "peer", "gossip") || !strings.Contains(err.Error(), "secret") || !strings.HasSuffix(err.Error(), "address already in use") {
 			t.Errorf("the error is %v", err)
 		}
 	})

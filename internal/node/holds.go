@@ -25,7 +25,7 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		Reports:    n.reports,
 		Table:      n.table,
 		Fallback:   n.fallback,
-		Partitions: n.params.Partitions,
+		Partitions: n.cfg.Ring.Partitions,
 		Locate:     n.cluster.Locate,
 		Partition:  n.nobody.Partition,
 		Now:        n.clock.Now,

@@ -147,7 +147,7 @@ func (n *Node) endRequests(ctx context.Context) {
 // releasePartitions keeps the table from deciding. A check that nobody waits for any more may still be
 // on its way to the table.
 func (n *Node) releasePartitions() {
-	for p := range n.params.Partitions {
+	for p := range n.cfg.Ring.Partitions {
 		if n.table.Phase(p) == owner.Holding {
 			n.table.SetPhase(p, owner.Released)
 		}

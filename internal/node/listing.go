@@ -62,7 +62,7 @@ func newGatherer(n *Node) *gather.Gatherer {
 		Router:      n.router,
 		Pool:        n.pool,
 		Life:        n.life,
-		Partitions:  n.params.Partitions,
+		Partitions:  n.cfg.Ring.Partitions,
 		Partition:   n.nobody.Partition,
 		Expect:      n.cfg.Expect,
 		Now:         n.clock.Now,

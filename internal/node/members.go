@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -45,4 +46,22 @@ func zonesOf(r *ring.Ring, v *membership.View) []string {
 		}
 	}
 	return zones
+}
+
+// adviseLargeFleet recommends a separate cluster, once, if this node is one of a service's many instances.
+func (n *Node) adviseLargeFleet(members int) {
+	if n.cfg.Instance != nil && members >= watch.LargeFleet && n.fleetAdvice.IsNew() {
+		n.cfg.Logger.Info("this cluster is large for embedded nodes", "members", members, "advice", watch.LargeFleetAdvice)
+	}
+}
+
+// sharingNode implements sharers.Node.
+type sharingNode struct{ node *Node }
+
+func (s sharingNode) Expected() int        { return s.node.joiner.Progress().Parts }
+func (s sharingNode) SetSharers(count int) { s.node.router.SetMembers(count) }
+
+func (s sharingNode) Members() (members int, inSplitWait bool) {
+	n := s.node
+	return len(n.roster.WithMissing(n.Members()).Members), n.driver.Network().Waits()
 }

@@ -56,7 +56,6 @@ type Node struct {
 	cluster *merging.Cluster
 	roster  *roster.Roster
 	clock   *algorithm.Clock
-	params  ring.Params
 	nobody  *ring.Ring // of no members
 
 	table      *owner.Table

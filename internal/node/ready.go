@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // ErrServing is found in the error of Begin if a member serves already.
@@ -48,16 +48,12 @@ func (n *Node) Begin(ctx context.Context) error {
 		return err
 	}
 	n.joiner.Begin()
-	again := time.NewTicker(pollEvery)
-	defer again.Stop()
 	for n.joiner.Progress().State != joining.Serving {
-		select {
-		case <-again.C:
-			if n.life.State().Leaving() {
-				return forward.ErrLeft
-			}
-		case <-ctx.Done():
+		if timing.Sleep(ctx, pollEvery) != nil {
 			return fmt.Errorf("not yet: %s", n.joiner.Progress().Reason)
+		}
+		if n.life.State().Leaving() {
+			return forward.ErrLeft
 		}
 	}
 	return nil

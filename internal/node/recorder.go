@@ -1,13 +1,10 @@
 package node
 
 import (
-	"context"
 	"net/netip"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
-	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -19,11 +16,6 @@ func (n *Node) newRecorder() *watch.Recorder {
 			return n.roster.Gossip().Drained(m) || n.driver.Draining(m)
 		},
 	})
-}
-
-// runRecorder advances the recorder at every step until ctx ends.
-func (n *Node) runRecorder(ctx context.Context) {
-	timing.Every(ctx, status.Step, n.recorder.Advance)
 }
 
 // showValue hashes a value that may be an API key if this node hashes names. Envoy does not say which values are secrets.

@@ -65,7 +65,7 @@ func rulesWithEveryField(t *testing.T) map[string]*algorithm.Rule {
 func wantRules(t *testing.T, after string, n *Node, want map[string]*algorithm.Rule) {
 	t.Helper()
 	stored := map[string]limit.Spec{}
-	for p := range n.params.Partitions {
+	for p := range n.cfg.Ring.Partitions {
 		entries, _, _ := n.table.Export(p, n.clock.Now(), 0, len(want))
 		for _, e := range entries {
 			stored[string(e.Name)] = e.Rule.Spec

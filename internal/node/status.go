@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -30,19 +30,13 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 	for _, p := range n.driver.Partitions() {
 		owned[p.Owner]++
 	}
-	members := n.roster.WithUnseen(n.Members())
-	answers := make([]watch.Answer, len(members))
-	var asking sync.WaitGroup
-	for i, m := range members {
+	answers := each.AtOnce(n.roster.WithUnseen(n.Members()), func(m membership.Member) watch.Answer {
 		if m.State == membership.Serving && owned[m.ID] == 0 && n.driver.Draining(m) { // the ring knows it before gossip does
 			m.State = membership.Draining
 		}
-		asking.Go(func() {
-			report, err := n.reportOf(ctx, m)
-			answers[i] = watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
-		})
-	}
-	asking.Wait()
+		report, err := n.reportOf(ctx, m)
+		return watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
+	})
 	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
