@@ -66,7 +66,7 @@ type Member struct {
 	Secrets [4]uint32
 	// Version is the node's ringlimit version. It is empty if the node does not report it.
 	Version string
-	// Seed is the seed of the hash with which the node places counters. It is 0 if the node has no
+	// Seed is the seed with which the node hashes counters. It is 0 if the node has no
 	// seed yet or does not report it.
 	Seed uint64
 	// Level says which features the node understands. Each release has the level of the one before, or a higher

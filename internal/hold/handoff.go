@@ -116,7 +116,7 @@ func NewAdopter(cfg Config) *Registry {
 }
 
 // Adopt enters the parts of one hold of a Handoff into a registry that NewAdopter has made. The request is running already,
-// so no bound refuses it. Call Relocate after the last hold, in case the nodes place counters differently.
+// so no bound refuses it. Call Relocate after the last hold, in case the nodes have different seeds.
 func (r *Registry) Adopt(parts []Part) *Hold {
 	now := r.cfg.Now()
 	h := &Hold{registry: r, parts: make([]part, len(parts))}

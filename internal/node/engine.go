@@ -57,7 +57,7 @@ func newView(n *Node) *usage.View {
 	cfg.Raise = n.Raise
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
-		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },
+		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.seed.ID(counter)) },
 		Forget:       n.forgetEverywhere,
 		ResetRegions: n.regions.Reset,
 		NoteReset:    n.noteReset,

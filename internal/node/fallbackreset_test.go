@@ -99,7 +99,7 @@ func TestResetsWithManyTiersLeaveOtherClientsAlone(t *testing.T) {
 		for i := range 80 {
 			mustReset(t, n, limit.Request{Key: fmt.Sprint("key-", i)}, "")
 		}
-		if n.table.ResetSince(n.place.ID([]byte("another counter")), began) {
+		if n.table.ResetSince(n.seed.ID([]byte("another counter")), began) {
 			t.Error("the node would drop the fallback usage of a counter that was never reset")
 		}
 		if log.count("/hourly") > 0 {

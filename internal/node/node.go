@@ -73,7 +73,7 @@ type Node struct {
 	regions    *region.Regions
 	regionPort net.Listener  // nil: other regions connect to other nodes
 	lenders    region.Owners // for other regions
-	place      *owner.Place  // where counters lie
+	seed       *owner.Place  // of the hash of counters; it changes when clusters merge
 	rules      *live.Rules
 	hiding     *hiding.Policy // of the keys that the rules name
 	namer      *rules.Namer   // nil: clients are counted by their keys

@@ -16,7 +16,7 @@ const forgetTime = 300 * time.Millisecond
 // forgetEverywhere has all members forget their denials of the counters, also if the caller gives up. It
 // returns the members that did not confirm it.
 func (n *Node) forgetEverywhere(ctx context.Context, counters []algorithm.Charge) (unreached []string) {
-	ids := each.Map(counters, func(c algorithm.Charge) owner.ID { return n.place.ID(c.Counter) })
+	ids := each.Map(counters, func(c algorithm.Charge) owner.ID { return n.seed.ID(c.Counter) })
 	n.forget(ids)
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(forgetTime, n.cfg.Deadline))

@@ -30,7 +30,7 @@ func rosterParts(n *Node) roster.Parts {
 		Server:     n.server,
 		Rules:      n.rules.Summary,
 		List:       n.listForGossip,
-		Seed:       func() uint64 { return uint64(n.place.Seed()) },
+		Seed:       func() uint64 { return uint64(n.seed.Seed()) },
 		HasServed:  n.joiner.HasServed,
 		Yields:     n.joiner.Yields,
 		BeforeView: n.cluster.NoticeMerges,

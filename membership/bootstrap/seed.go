@@ -7,7 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// Seed returns the seed by which a node that sees these members has to place its counters: that of
+// Seed returns the seed by which a node that sees these members has to hash its counters: that of
 // the most owners that serve, and of two that as many have the lower. So two clusters that meet
 // become one. Where nobody serves it is that of the first started node that remembers one.
 // unsaid is the seed of nodes that do not say theirs, and of a cluster that nobody remembers.
@@ -34,7 +34,7 @@ func Seed(v membership.View, unsaid uint64) uint64 {
 	return seed
 }
 
-// SameCluster reports whether the member places counters by the seed, or may yet learn to. One that
+// SameCluster reports whether the member has the seed, or may yet take it. One that
 // does not is of another cluster, until one of the two has gone over: if they handed each other
 // counters, these would be lost.
 func SameCluster(m membership.Member, seed, unsaid uint64) bool {

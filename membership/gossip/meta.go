@@ -24,7 +24,7 @@ import (
 //	uint64  digest of its rule file, little endian
 //	uint64  count of its list of members, little endian
 //	string  version of its program: a length in one byte, then the bytes
-//	uint64  seed by which it places counters, little endian
+//	uint64  seed by which it hashes counters, little endian
 //	uint32  id of each of four secrets that it accepts, little endian; 0: there are fewer
 //	string  zone: a length in one byte, then the bytes; omitted if it is empty and nothing follows
 //	uint16  derived memory limit in MiB, little endian; omitted if it does not fit, or is 0 and nothing follows

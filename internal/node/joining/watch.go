@@ -19,7 +19,7 @@ const (
 )
 
 // watch runs while the node serves. It withdraws the node and returns in three cases. The node has met a
-// larger cluster that places counters differently, or nodes that count under old names. Or the others are alive but cannot
+// larger cluster with another seed, or nodes that count under old names. Or the others are alive but cannot
 // connect to it, so it has stopped deciding, and its counters have no owner.
 func (j *Joiner) watch(ctx context.Context) {
 	failures := 0

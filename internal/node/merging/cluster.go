@@ -1,5 +1,5 @@
 // Package merging decides in which cluster a node counts. A cluster is known by its record, a [live.Birth], which has
-// the seed that places counters and the key that hashes names.
+// the seed that hashes counters and the key that hashes names.
 //
 // When two clusters meet, this package decides which nodes take the other seed, and moves them with their counters.
 // Until all counters have arrived, it keeps the node's calls away from owners that would count from zero.
@@ -25,7 +25,7 @@ type Cluster struct {
 	parts  Parts
 	nobody *ring.Ring // of no members
 
-	place  *owner.Place               // where counters lie
+	seed   *owner.Place               // of the hash of counters
 	birth  atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
 	merger *merger
 
@@ -36,7 +36,7 @@ type Cluster struct {
 }
 
 // Open reads the record of the cluster in which the node ran last. It fails if cfg.Ring is invalid.
-// Until Connect is called, only Place, Locate, InCluster, Birth, Newborn, NamingKey and HasNamingKey may be used.
+// Until Connect is called, only Seed, Locate, InCluster, Birth, Newborn, NamingKey and HasNamingKey may be used.
 func Open(cfg Config) (*Cluster, error) {
 	nobody, err := ring.New(cfg.Ring, nil)
 	if err != nil {
@@ -47,15 +47,15 @@ func Open(cfg Config) (*Cluster, error) {
 	if cfg.DataDir != "" {
 		c.loadBirth()
 	}
-	c.place = owner.NewPlace(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
+	c.seed = owner.NewPlace(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
 	return c, nil
 }
 
 // Connect must be called before the node sees its first view.
 func (c *Cluster) Connect(parts Parts) { c.parts = parts }
 
-// Place returns where counters lie. Its seed changes when the node moves.
-func (c *Cluster) Place() *owner.Place { return c.place }
+// Seed returns the seed of the hash of counters, which changes when the node moves.
+func (c *Cluster) Seed() *owner.Place { return c.seed }
 
 // Birth returns the cluster's record, as far as this node has it.
 func (c *Cluster) Birth() live.Birth { return *c.birth.Load() }
@@ -90,6 +90,6 @@ func (c *Cluster) hintedPeer(id membership.NodeID) forward.Peer {
 
 // Locate returns the ID of a counter, and its partition.
 func (c *Cluster) Locate(counter []byte) (owner.ID, int) {
-	id := c.place.ID(counter)
+	id := c.seed.ID(counter)
 	return id, c.nobody.Partition(id.Hi)
 }

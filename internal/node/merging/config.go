@@ -24,7 +24,7 @@ type Config struct {
 	Logger      *slog.Logger
 }
 
-// Parts are the parts of a node that are made after its Cluster, because they need its Place.
+// Parts are the parts of a node that are made after its Cluster, because they need its Seed.
 type Parts struct {
 	Roster  Roster
 	Driver  Driver

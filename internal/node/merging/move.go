@@ -20,7 +20,7 @@ func (c *Cluster) wantedSeed() owner.Seed {
 // Outnumbered reports whether this node has met a cluster that it has to join.
 func (c *Cluster) Outnumbered() bool {
 	serves := slices.ContainsFunc(c.parts.Roster.Others(), membership.Member.Owns) // else there is no cluster to join
-	return serves && c.wantedSeed() != c.place.Seed()
+	return serves && c.wantedSeed() != c.seed.Seed()
 }
 
 // AdoptSeed gives a node that does not serve the seed of the serving members. If nobody serves, it takes the seed of the
@@ -50,7 +50,7 @@ func (c *Cluster) AdoptSeedToLeave() {
 func (c *Cluster) moveTo(seed owner.Seed) bool {
 	c.moving.Lock()
 	defer c.moving.Unlock()
-	from := c.place.Seed()
+	from := c.seed.Seed()
 	if seed == from {
 		return false
 	}
@@ -58,7 +58,7 @@ func (c *Cluster) moveTo(seed owner.Seed) bool {
 	c.merger.beginMove(time.Now(), behind)
 	c.parts.Router.SetMoving(true)
 	began := c.cfg.Now()
-	former := c.parts.Driver.Detach(func() { c.place.Set(seed) })
+	former := c.parts.Driver.Detach(func() { c.seed.Set(seed) })
 	var rehashing sync.WaitGroup // a large fallback table must not delay the other counters
 	defer rehashing.Wait()
 	rehashing.Go(func() { c.parts.Host.RehashShares(seed, began) })
@@ -83,24 +83,24 @@ func (c *Cluster) moveTo(seed owner.Seed) bool {
 	return true
 }
 
-// AnnounceSeed tells the others how this node places counters. Some of them are in its cluster only now.
+// AnnounceSeed tells the others which seed this node has. Some of them are in its cluster only now.
 func (c *Cluster) AnnounceSeed() {
-	_ = c.parts.Roster.Update(func(m *membership.Member) { m.Seed = uint64(c.place.Seed()) })
+	_ = c.parts.Roster.Update(func(m *membership.Member) { m.Seed = uint64(c.seed.Seed()) })
 	c.ShowMembers()
 }
 
 // ShowMembers tells the driver who is in this node's cluster. Others that gossip shows are not, as long
-// as they place counters otherwise.
+// as they have another seed.
 func (c *Cluster) ShowMembers() {
 	c.showing.Lock() // or an earlier view might be the last
 	defer c.showing.Unlock()
 	roster := c.parts.Roster
-	c.parts.Driver.Members(bootstrap.Cluster(roster.ID(), *roster.View(), uint64(c.place.Seed()), c.cfg.SecretBirth.Seed))
+	c.parts.Driver.Members(bootstrap.Cluster(roster.ID(), *roster.View(), uint64(c.seed.Seed()), c.cfg.SecretBirth.Seed))
 }
 
 // InCluster reports whether a member is in this node's cluster.
 func (c *Cluster) InCluster(m membership.Member) bool {
-	return bootstrap.SameCluster(m, uint64(c.place.Seed()), c.cfg.SecretBirth.Seed)
+	return bootstrap.SameCluster(m, uint64(c.seed.Seed()), c.cfg.SecretBirth.Seed)
 }
 
 // Receive passes a transfer message to the driver, unless its sender is known to be in another cluster.

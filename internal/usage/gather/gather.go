@@ -49,7 +49,7 @@ type Gatherer struct {
 	garbage listing.Collector
 }
 
-func (g *Gatherer) seed() owner.Seed { return g.Cluster.Place().Seed() }
+func (g *Gatherer) seed() owner.Seed { return g.Cluster.Seed().Seed() }
 
 // OwnPage returns a page of this node's counters to a listing that began with the given seed.
 func (g *Gatherer) OwnPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
