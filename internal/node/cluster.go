@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/remember"
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
@@ -79,7 +80,7 @@ func (h clusterHost) RehashShares(seed owner.Seed, since int64) {
 }
 
 func (h clusterHost) IsInPlace(ctx context.Context, m membership.Member, fingerprint uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	ctx, cancel := context.WithTimeout(ctx, watch.ReportTime)
 	defer cancel()
 	report, err := h.node.reportOf(ctx, m)
 	return err == nil && report.Listing.InPlace && report.Health.Ring == fmt.Sprintf("%016x", fingerprint)

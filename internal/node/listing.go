@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
-	"github.com/ringlimit/ringlimit/membership"
 )
 
 // AllUsage calls visit with every counter of the cluster that the filter selects, some at a time and in no
@@ -68,18 +67,10 @@ func newGatherer(n *Node) *gather.Gatherer {
 		Now:         n.clock.Now,
 		Serving:     n.whyNotServing,
 		LastRestore: n.rules.LastRestore,
-		ReportOf:    n.listingReportOf,
+		ReportOf:    n.reportOf,
 	}
 	if n.files.List().Count > 0 {
 		g.Witness.SawOldDisk()
 	}
 	return g
-}
-
-func (n *Node) listingReportOf(ctx context.Context, m membership.Member) (listing.Report, error) {
-	report, err := n.reportOf(ctx, m)
-	if err != nil {
-		return listing.Report{}, err
-	}
-	return report.Listing, nil
 }

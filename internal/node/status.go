@@ -18,13 +18,10 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// reportTime is how long the others have to send their reports.
-const reportTime = 1500 * time.Millisecond
-
 // Status collects reports from all members: problems, the most-denied clients, and clients near their
 // limits. It takes up to 1.5 seconds if a member does not answer.
 func (n *Node) Status(ctx context.Context) status.Cluster {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	ctx, cancel := context.WithTimeout(ctx, watch.ReportTime)
 	defer cancel()
 	owned := map[membership.NodeID]int{}
 	for _, p := range n.driver.Partitions() {

@@ -163,6 +163,9 @@ func absent(of, in membership.View) []membership.Member {
 	})
 }
 
+// ReportTime is how long the members have to send their reports.
+const ReportTime = 1500 * time.Millisecond
+
 // Report is what a node tells another that asks. In JSON it is a part of the peer protocol: fields may be
 // added, but keep their meaning.
 type Report struct {

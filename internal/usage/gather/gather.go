@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/node/lifecycle"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -38,8 +39,8 @@ type Gatherer struct {
 	Now         func() int64 // the clock of the counters
 	Serving     func() error // says why the node does not serve
 	LastRestore func() time.Time
-	// ReportOf asks a member, which may be this node, what it knows about losses.
-	ReportOf func(context.Context, membership.Member) (listing.Report, error)
+	// ReportOf asks a member, which may be this node, for its report.
+	ReportOf func(context.Context, membership.Member) (*watch.Report, error)
 
 	// The node adds to these, which are ready for use.
 	Denials search.Denials

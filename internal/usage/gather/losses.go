@@ -7,17 +7,14 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-const (
-	// ReviewLossesEvery is how often a node looks for new losses, and asks whether the known ones are over.
-	ReviewLossesEvery = 10 * time.Second
-	// censusTime is how long the members have to send their reports.
-	censusTime = 1500 * time.Millisecond
-)
+// ReviewLossesEvery is how often a node looks for new losses, and asks whether the known ones are over.
+const ReviewLossesEvery = 10 * time.Second
 
 // BeginsWithout records that this node begins a cluster without some of its remembered members.
 func (g *Gatherer) BeginsWithout(names []string) {
@@ -59,25 +56,21 @@ func (g *Gatherer) ReviewLosses(ctx context.Context) {
 
 // takeCensus asks all members that may have counters for their reports.
 func (g *Gatherer) takeCensus(ctx context.Context) (*listing.Census, error) {
-	ctx, cancel := context.WithTimeout(ctx, censusTime+g.Driver.Patience())
+	ctx, cancel := context.WithTimeout(ctx, watch.ReportTime+g.Driver.Patience())
 	defer cancel()
 	census := &listing.Census{At: time.Now(), Expect: g.Expect, Restored: g.LastRestore()}
 	members := slices.Clone(g.Roster.WithUnseen(g.Roster.Members()))
 	members = slices.DeleteFunc(members, func(m membership.Member) bool { return !m.Owner })
-	type reply struct {
-		report listing.Report
-		err    error
-	}
-	replies := each.AtOnce(members, func(m membership.Member) reply {
+	answers := each.AtOnce(members, func(m membership.Member) watch.Answer {
 		report, err := g.ReportOf(ctx, m)
-		return reply{report, err}
+		return watch.Answer{Member: m, Report: report, Err: err}
 	})
-	for i, m := range members {
+	for _, a := range answers {
 		switch {
-		case replies[i].err == nil:
-			census.Answers = append(census.Answers, listing.Answer{Member: m, Report: replies[i].report})
-		case m.State != membership.Joining: // a node that joins decides for no partition yet
-			return nil, fmt.Errorf("node %s: %w", m.Name(), replies[i].err)
+		case a.Err == nil:
+			census.Answers = append(census.Answers, listing.Answer{Member: a.Member, Report: a.Report.Listing})
+		case a.Member.State != membership.Joining: // a node that joins decides for no partition yet
+			return nil, fmt.Errorf("node %s: %w", a.Member.Name(), a.Err)
 		}
 	}
 	return census, nil
