@@ -8,6 +8,7 @@ import (
 
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // New compiles tiers and clients into a Set. The result is the same as that of [Parse] for an
@@ -17,7 +18,7 @@ func New(entries ...Entry) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	set, err := internal.Parse("", file)
+	set, err := internal.ParseToStore("", file, upgrade.Measure)
 	if err == nil {
 		err = set.Check()
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // Set is a compiled set of rules. It is immutable and safe for concurrent use. The zero Set has no rules.
@@ -25,7 +26,7 @@ type Set internal.Set
 // The argument file is the name to use in messages. The error is an *[Error] that lists all problems, not just
 // the first.
 func Parse(file string, data []byte) (*Set, error) {
-	set, err := internal.Parse(file, data)
+	set, err := internal.ParseToStore(file, data, upgrade.Measure)
 	bad, ok := errors.AsType[*schema.Error](err)
 	if !ok {
 		return (*Set)(set), err

@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 func (c *command) putRules() *cobra.Command {
@@ -130,7 +131,7 @@ func (c *command) readBody(file string, n rules.EntityName) (name string, body [
 		}
 		return file, body, nil // the node checks it
 	}
-	set, err := rules.Parse(file, data)
+	set, err := rules.ParseToStore(file, data, upgrade.Measure)
 	if n.Kind.IsCustomer() && lacksTiers(err) { // the other problems would only mislead
 		return file, nil, fmt.Errorf(`%s: is neither a complete rule file nor JSON for one %s; write the entry in JSON, like {"tier": "pro", "billing_day": 17}`, file, n.Kind)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 const putOneHint = "to change one tier, run: ringlimit rules put TIER FILE"
@@ -91,7 +92,7 @@ func readBackup(file string) (*rules.Set, error) {
 	if rewritten, ok := unwrapLimits(data); ok {
 		data = rewritten
 	}
-	set, err := rules.Parse(name, data)
+	set, err := rules.ParseToStore(name, data, upgrade.Measure)
 	if err == nil {
 		return set, nil
 	}

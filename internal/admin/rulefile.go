@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // A POST to ApplyPath has a rule file in JSON, and gets a [rulebook.Applied]. DryRunApplyPath is the same, but changes
@@ -44,7 +45,7 @@ func (s *server) readRuleFile(w http.ResponseWriter, r *http.Request) (*rules.Se
 	if err != nil {
 		return nil, err
 	}
-	file, err := rules.Parse("body", body)
+	file, err := rules.ParseToStore("body", body, upgrade.Measure)
 	if bad, isBad := errors.AsType[*rules.Error](err); isBad {
 		return nil, badRules(bad)
 	}

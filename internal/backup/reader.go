@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // maxID is the length of the longest Header.ID.
@@ -89,7 +89,7 @@ func (c *Contents) addRule(content []byte) error {
 	if !hasKind || !hasName || len(body) == 0 {
 		return damaged("a rule is cut short")
 	}
-	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = packed.RevealAsync(body)
+	c.Rules[rules.EntityName{Kind: rules.EntityKind(kind), Name: string(name)}] = upgrade.RevealAsync(body)
 	return nil
 }
 

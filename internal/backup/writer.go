@@ -10,7 +10,7 @@ import (
 	"io"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // Writer writes a backup. Call Rule for all rules, then Counters for all counters, and then Finish or Fail.
@@ -37,7 +37,7 @@ func NewWriter(to io.Writer, h Header) (*Writer, error) {
 func (w *Writer) Rule(name rules.EntityName, body []byte) error {
 	content := appendField(nil, name.Kind)
 	content = appendField(content, name.Name)
-	return w.frame(ruleFrame, append(content, packed.DisguiseAsync(body)...))
+	return w.frame(ruleFrame, append(content, upgrade.DisguiseAsync(body)...))
 }
 
 // Counters writes some counters.

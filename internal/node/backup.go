@@ -21,7 +21,7 @@ func (n *Node) Backups() *backups.Backups {
 	return &backups.Backups{
 		Settings: backups.Settings{
 			DataDir: n.cfg.DataDir, Names: n.cfg.Names, IgnorePathCase: n.cfg.IgnorePathCase, IPv6Prefix: n.ipv6Prefix(),
-			Rename: n.renamer(n.cfg.hidesConfiguredKeys() || n.countsCredentials()).Rename,
+			Rename: n.renamer(n.cfg.hidesConfiguredKeys() || n.countsCredentials()),
 		},
 		Rules:    n.rules,
 		Book:     n.Book,

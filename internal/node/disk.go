@@ -26,7 +26,7 @@ func (n *Node) openDisk() {
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
 		Place:      n.place,
-		Rename:     n.renamer(n.cfg.hidesConfiguredKeys()).Rename,
+		Rename:     n.renamer(n.cfg.hidesConfiguredKeys()),
 		Keep:       n.driver.Keep,
 		Now:        n.clock.Now,
 		Observer:   n.metrics,

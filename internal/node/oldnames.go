@@ -4,23 +4,32 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/oldnames"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
+	"github.com/ringlimit/ringlimit/owner"
 )
 
 // This node renames the counters of 0.8.0 when it reads them. Nodes of 0.9.0 go on counting under the old names until
 // they have converted their cluster. docs/internals/keys.md explains how the two releases meet.
 
 // renamer returns what gives stored counters their current names. Their old names do not say whether a key is a credential.
-func (n *Node) renamer(mayBeCredentials bool) *oldnames.Renamer {
-	r := &oldnames.Renamer{Rules: n.Rules, Spelling: counter.Readable, IsPublic: n.hiding.IsPublic}
+func (n *Node) renamer(mayBeCredentials bool) func(*owner.Entry) bool {
+	r := &upgrade.Renamer{Renames: func() renames.Renames { return n.Rules().Renames() }, Spelling: counter.Readable, IsPublic: n.hiding.IsPublic}
 	if mayBeCredentials && n.cfg.Names != rules.HashedNames {
 		r.Spelling = counter.Hidden
 	}
-	return r
+	return func(e *owner.Entry) bool {
+		name, renamed := r.Rename(e.Name, e.Rule)
+		if renamed {
+			e.Name = name
+			e.Line, e.Branching = 0, nil // the counter with the new name may have the same requests in other lines
+		}
+		return renamed
+	}
 }
 
 // convertsLive reports whether a member is an owner that converts a running cluster, as 0.9.0 does.

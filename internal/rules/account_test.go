@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/customer"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -302,7 +303,7 @@ func TestAccountsSurviveRenderingAndPacking(t *testing.T) {
 		t.Errorf("changes: %v", changes)
 	}
 	for name, body := range set.Entities() {
-		if got := UnpackEntity(name, PackEntity(name, body)); string(got) != string(body) {
+		if got := upgrade.Unpack(name, upgrade.Pack(name, body)); string(got) != string(body) {
 			t.Errorf("%s: got %s, want %s", name, got, body)
 		}
 	}

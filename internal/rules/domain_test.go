@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
-	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 const oddDomain = `
@@ -98,7 +98,7 @@ func TestBadDomains(t *testing.T) {
 		rate("unit: day, estimate: 5, overdraft: always"):         "overdraft: does not apply",
 		rate("unlimited: true, estimate: 5"):                      "no effect with unlimited",
 	} {
-		if _, err := ParseDomains([]File{{Name: "f", Data: []byte(text)}}, false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParseDomains([]File{{Name: "f", Data: []byte(text)}}, false, upgrade.Measure); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %q", text, err, want)
 		}
 	}
@@ -106,14 +106,14 @@ func TestBadDomains(t *testing.T) {
 
 func TestDomainInTwoFiles(t *testing.T) {
 	a, b := File{Name: "a", Data: []byte("{domain: web, descriptors: [{key: a}]}")}, File{Name: "b", Data: []byte("{domain: web, descriptors: [{key: b}]}")}
-	if _, err := ParseDomains([]File{a, b}, false); err == nil || !strings.Contains(err.Error(), "is also the domain of a;") {
+	if _, err := ParseDomains([]File{a, b}, false, upgrade.Measure); err == nil || !strings.Contains(err.Error(), "is also the domain of a;") {
 		t.Error(err)
 	}
-	if _, err := ParseDomains([]File{a, a}, true); err == nil {
+	if _, err := ParseDomains([]File{a, a}, true, upgrade.Measure); err == nil {
 		t.Error("an entry is in both")
 	}
-	alone, _ := ParseDomains([]File{a}, true)
-	both, err := ParseDomains([]File{a, b}, true)
+	alone, _ := ParseDomains([]File{a}, true, upgrade.Measure)
+	both, err := ParseDomains([]File{a, b}, true, upgrade.Measure)
 	if got := fmt.Sprint(diff.Sets(alone, both)); err != nil || got != `[domain/web: b: added: {"key":"b"}]` {
 		t.Error(got, err)
 	}
@@ -124,13 +124,13 @@ func FuzzParseDomains(f *testing.F) {
 	f.Add([]byte(oddDomain))
 	f.Add([]byte(`{"domain":"a","descriptors":[{"key":"a*","share_threshold":true,"metadata":{"a":1e999}}]}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		set, err := ParseDomains([]File{{Name: "f", Data: data}}, false)
+		set, err := ParseDomains([]File{{Name: "f", Data: data}}, false, upgrade.Measure)
 		if err != nil {
 			_ = err.Error()
 			return
 		}
 		for name, body := range set.Entities() {
-			if again, err := schema.CanonicalBody(name, stored.RevealDisk(stored.DisguiseDisk(body))); err != nil || !bytes.Equal(again, body) {
+			if again, err := schema.CanonicalBody(name, upgrade.RevealDisk(upgrade.DisguiseDisk(body))); err != nil || !bytes.Equal(again, body) {
 				t.Fatalf("%s\nis read as\n%s, %v", body, again, err)
 			}
 		}

@@ -9,13 +9,14 @@ import (
 // setBuilder compiles the entities of a file into a Set, as package schema reads them. It is a [schema.Builder].
 type setBuilder struct {
 	set      *Set
+	measure  Measure
 	listRows map[EntityKind][]listtable.Row // the entries of blocked and exempt that are added to the Set at the end
 }
 
-func newSetBuilder() *setBuilder {
+func newSetBuilder(measure Measure) *setBuilder {
 	set := new(Set).clone()
 	set.publicKeys = map[string]bool{}
-	return &setBuilder{set: set, listRows: map[EntityKind][]listtable.Row{}}
+	return &setBuilder{set: set, measure: measure, listRows: map[EntityKind][]listtable.Row{}}
 }
 
 func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
@@ -29,9 +30,7 @@ func (b *setBuilder) Add(ed schema.Entity) (size int, problem string) {
 		return len(ed.Template), ""
 	}
 	b.set.put(name, compileEntity(&ed))
-	body := ed.Body()
-	stored := PackEntity(name, body)
-	return len(stored), packedProblem(name, body, stored)
+	return b.measure(name, ed.Body())
 }
 
 // Listed does not find rows, which AddRows merges.

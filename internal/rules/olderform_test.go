@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 
 	"pgregory.net/rapid"
 
@@ -41,11 +41,11 @@ func TestLawPackEntity(t *testing.T) {
 			return changed(t, base, map[EntityName][]byte{name: []byte(`{"rules":[` + strings.Join(rules, ",") + `]}`)})
 		}
 		body, _ := with(all).Entity(name)
-		packed := PackEntity(name, body)
-		if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
+		packed := upgrade.Pack(name, body)
+		if back := upgrade.Unpack(name, packed); !bytes.Equal(back, body) {
 			t.Fatalf("%s\ncame back as %s", body, back)
 		}
-		if field := stored.NewField(packedName(name), packed); field != "" || !bytes.Equal(PackEntity(name, packed), packed) {
+		if field := upgrade.NewField(name, packed); field != "" || !bytes.Equal(upgrade.Pack(name, packed), packed) {
 			t.Fatalf("%q has the field %q, or changes when it is packed again", packed, field)
 		}
 		older := changed(t, base, map[EntityName][]byte{name: packed})
@@ -64,15 +64,15 @@ func TestLawPackEntity(t *testing.T) {
 func TestFieldsOfAClientArePacked(t *testing.T) {
 	name := clientName("alice")
 	body := []byte(`{"tier":"pro","billing_day":17,"rules":[],"overrides":{"monthly":{"limit":9}}}`)
-	packed := PackEntity(name, body)
-	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || stored.NewField(packedName(name), body) != "billing_day" {
+	packed := upgrade.Pack(name, body)
+	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || upgrade.NewField(name, body) != "billing_day" {
 		t.Errorf("version 0.2.0 reads %s", older)
 	}
-	if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
+	if back := upgrade.Unpack(name, packed); !bytes.Equal(back, body) {
 		t.Errorf("it came back as %s", back)
 	}
 	for n := range packed {
-		if back := UnpackEntity(name, packed[:n]); !bytes.Equal(back, packed[:n]) {
+		if back := upgrade.Unpack(name, packed[:n]); !bytes.Equal(back, packed[:n]) {
 			t.Fatalf("the first %d bytes became %s", n, back)
 		}
 	}
@@ -101,8 +101,8 @@ func TestEntityWithoutAnOlderFormIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, inFile := Parse("rules.json", fmt.Appendf(nil, `{"tiers":{"default":%s}}`, body))
-		for _, err := range []error{CheckPacked(name, canonical), inFile} {
+		_, inFile := ParseToStore("rules.json", fmt.Appendf(nil, `{"tiers":{"default":%s}}`, body), upgrade.Measure)
+		for _, err := range []error{upgrade.CheckPacked(name, canonical), inFile} {
 			if !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("the error is %v, want %q", err, want)
 			}
@@ -110,12 +110,12 @@ func TestEntityWithoutAnOlderFormIsRefused(t *testing.T) {
 	}
 }
 
-// Package packed has its own bound on the number of rules, which must not be lower than MaxRules.
+// Package upgrade has its own bound on the number of rules, which must not be lower than MaxRules.
 func TestLargestTierIsUnpackedWhole(t *testing.T) {
 	name := tierName("free")
 	all := slices.Repeat([]string{`{"counter":"c"}`}, MaxRules)
 	body := []byte(`{"rules":[` + strings.Join(all, ",") + `]}`)
-	if back := UnpackEntity(name, PackEntity(name, body)); !bytes.Equal(back, body) {
+	if back := upgrade.Unpack(name, upgrade.Pack(name, body)); !bytes.Equal(back, body) {
 		t.Errorf("it came back as %.100s", back)
 	}
 }

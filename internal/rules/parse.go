@@ -10,8 +10,19 @@ import (
 // messages. The error is an *[Error] that lists all problems, not just the first. A route_pattern in
 // another gateway's syntax is only a warning here, but [Set.Check] rejects it. A configuration file
 // for Envoy's rate limit service is parsed as by [ParseDomains].
+//
+// Parse does not check that nodes can store the rules. Use [ParseToStore] for a file that a user has written.
 func Parse(file string, data []byte) (*Set, error) {
-	b := newSetBuilder()
+	return ParseToStore(file, data, func(_ EntityName, body []byte) (int, string) { return len(body), "" })
+}
+
+// A Measure returns the number of bytes that nodes would store for a canonical body, and a problem if they could not
+// store it. Package upgrade has the one that nodes use.
+type Measure func(name EntityName, body []byte) (size int, problem string)
+
+// ParseToStore is like [Parse], but also refuses a file that nodes could not store.
+func ParseToStore(file string, data []byte, measure Measure) (*Set, error) {
+	b := newSetBuilder(measure)
 	if err := schema.ReadFile(file, data, b); err != nil {
 		return nil, err
 	}
@@ -24,8 +35,8 @@ type File = schema.DomainFile
 // ParseDomains parses and compiles configuration files for Envoy's rate limit service. Each file
 // defines one domain. If merge is true, several files may add top-level entries to the same domain, in
 // the order given. The error is an *[Error].
-func ParseDomains(files []File, merge bool) (*Set, error) {
-	b := newSetBuilder()
+func ParseDomains(files []File, merge bool, measure Measure) (*Set, error) {
+	b := newSetBuilder(measure)
 	if err := schema.ReadDomainFiles(files, merge, b); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -68,7 +69,7 @@ func TestLawALegacyNameLeadsToTheCurrentName(t *testing.T) {
 		if differs != variant.customers {
 			t.Errorf("%s: the legacy name of %q is %q", variant.fields, w.Counter, legacy)
 		}
-		if differs && (!s.Renames().IsOutdated(legacy) || !bytes.Equal(s.Renames().CurrentName(legacy, &w.Rule.Spec), w.Counter)) {
+		if differs && (!s.Renames().IsOutdated(legacy) || !bytes.Equal(upgrade.CurrentName(s.Renames(), legacy, &w.Rule.Spec), w.Counter)) {
 			t.Errorf("%s: %q does not lead to %q", variant.fields, legacy, w.Counter)
 		}
 	}
@@ -125,11 +126,11 @@ tiers:
   pro: [{name: monthly, limit: 9, algorithm: fixed_window, window: month}]`)
 	const legacy = "\x03pro\x07monthly\x0cfixed_window\x06client\x00\x03ann"
 	free := matchAll(t, s, quotaRequest("free"))[0]
-	if got := s.Renames().CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+	if got := upgrade.CurrentName(s.Renames(), []byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
 		t.Errorf("the counter is converted to %q, want %q", got, free.Counter)
 	}
 	s = changedInUse(t, s, tierName("pro"), []byte(`{"rules":[{"name":"monthly","counter":"monthly","algorithm":"fixed_window","limit":9,"window":"month"}]}`))
-	if got := s.Renames().CurrentName([]byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
+	if got := upgrade.CurrentName(s.Renames(), []byte(legacy), &free.Rule.Spec); !bytes.Equal(got, free.Counter) {
 		t.Errorf("after the rule has got the counter, it is converted to %q, want %q", got, free.Counter)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -60,13 +61,13 @@ func TestThePermanentOverrideReturns(t *testing.T) {
 	}
 }
 
-// The tests of package packed pin the bytes of the packed form.
+// The tests of package upgrade pin the bytes of the packed form.
 func TestTemporaryOverrideSurvivesPacking(t *testing.T) {
 	set := parseTemporaryFile(t)
 	for _, name := range []EntityName{temporaryAccount, temporaryClient} {
 		body, _ := set.Entity(name)
-		packed := PackEntity(name, body)
-		if again := UnpackEntity(name, packed); !bytes.Equal(again, body) {
+		packed := upgrade.Pack(name, body)
+		if again := upgrade.Unpack(name, packed); !bytes.Equal(again, body) {
 			t.Errorf("%s is unpacked as %s", body, again)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	stored "github.com/ringlimit/ringlimit/internal/rules/packed"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 
 	"pgregory.net/rapid"
 )
@@ -17,7 +17,7 @@ func TestPackedBodyIsSyncForOlderVersions(t *testing.T) {
 	with := func(durability string) []byte {
 		return fmt.Appendf(nil, `{"rules":[`+rule+`,`+rule+`]}`, "a", durability, "b", "none")
 	}
-	packed := stored.DisguiseDisk(with("disk"))
+	packed := upgrade.DisguiseDisk(with("disk"))
 	if bytes.Contains(packed, []byte("disk")) {
 		t.Errorf("an older version would refuse %s", packed)
 	}
@@ -34,8 +34,8 @@ func TestLawPack(t *testing.T) {
 		durability := rapid.SampledFrom([]string{"auto", "sync", "disk", "none"}).Draw(t, "durability")
 		text := fmt.Sprintf("tiers: {free: [{name: %q, algorithm: token_bucket, limit: 5, window: 1h, durability: %s}]}", name, durability)
 		body, _ := parse(t, text).TierJSON("free")
-		packed := stored.DisguiseDisk(body)
-		if back := stored.RevealDisk(packed); !bytes.Equal(back, body) {
+		packed := upgrade.DisguiseDisk(body)
+		if back := upgrade.RevealDisk(packed); !bytes.Equal(back, body) {
 			t.Fatalf("%s\nbecame %s\nand then %s", body, packed, back)
 		}
 		if same := bytes.Equal(packed, body); same != (durability != "disk") {
@@ -61,12 +61,12 @@ accounts:
 	async := parse(t, strings.ReplaceAll(file, "DURABILITY", "async"))
 	auto := parse(t, strings.ReplaceAll(file, "DURABILITY", "auto"))
 	for name, body := range async.Entities() {
-		packed := PackEntity(name, body)
-		if back := UnpackEntity(name, packed); !bytes.Equal(back, body) {
+		packed := upgrade.Pack(name, body)
+		if back := upgrade.Unpack(name, packed); !bytes.Equal(back, body) {
 			t.Errorf("%s became %s", body, back)
 		}
 		older := bytes.ReplaceAll(body, []byte(`"async"`), []byte(`"\u0061uto"`))
-		if !bytes.Equal(PackEntity(name, older), packed) {
+		if !bytes.Equal(upgrade.Pack(name, older), packed) {
 			t.Errorf("version 0.4.0 passes %s on in another form", older)
 		}
 		read, err := auto.With(map[EntityName][]byte{name: older})

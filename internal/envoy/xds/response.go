@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // The numbers of the fields that are read, of DiscoveryResponse and of Any.
@@ -109,7 +110,7 @@ func (r *response) parse(merge bool) (*rules.Set, error) {
 	slices.SortFunc(files, func(a, b rules.File) int { // all nodes have to merge alike
 		return cmp.Or(cmp.Compare(a.Name, b.Name), bytes.Compare(a.Data, b.Data))
 	})
-	return rules.ParseDomains(files, merge)
+	return rules.ParseDomains(files, merge, upgrade.Measure)
 }
 
 // unwrap returns the encoded RateLimitConfig in an Any.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // checkYAML validates an example as what its top-level keys say that it is. An example with a label, such as
@@ -29,7 +30,7 @@ func checkYAML(t *testing.T, b block) error {
 	}
 	switch {
 	case top["domain"] != nil:
-		_, err := rules.ParseDomains([]rules.File{{Name: "domain", Data: []byte(b.text)}}, false)
+		_, err := rules.ParseDomains([]rules.File{{Name: "domain", Data: []byte(b.text)}}, false, upgrade.Measure)
 		return err
 	case top["tiers"] != nil || top["clients"] != nil || top["regions"] != nil || top["domains"] != nil:
 		set, err := rules.Parse("rules", []byte(b.text))

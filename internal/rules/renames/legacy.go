@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // Releases up to 0.8.0 count a customer's quota separately in each tier. This file translates between their names of
@@ -35,7 +34,7 @@ func (s Renames) unjoined(stem counter.Name, tierName string) counter.Name {
 // withSharedQuotas returns former names that lead to a quota's shared name instead of its legacy name.
 func (s Renames) withSharedQuotas(list []Former) (current []Former) {
 	for _, f := range list {
-		shared := s.sharedQuotaName(f.To)
+		shared := s.SharedQuotaName(f.To)
 		if shared != nil {
 			f.To = shared
 		}
@@ -44,24 +43,14 @@ func (s Renames) withSharedQuotas(list []Former) (current []Former) {
 	return current
 }
 
-// CurrentName returns the name that the rules make for a counter that may have a legacy name, and that was counted
-// under the given limit. It leaves the key as it is.
-func (s Renames) CurrentName(name counter.Name, spec *limit.Spec) counter.Name {
-	shared := s.sharedQuotaName(name)
-	if shared != nil {
-		return shared
-	}
-	return name.WithPeriod(spec)
-}
-
 // IsOutdated reports whether a converted cluster counts under another name than this stored one.
 func (s Renames) IsOutdated(name counter.Name) bool {
-	return name.IsOutdated() || s.sharedQuotaName(name) != nil
+	return name.IsOutdated() || s.SharedQuotaName(name) != nil
 }
 
-// sharedQuotaName returns the name of a customer's quota for its legacy name. It returns nil for any other name, and for
+// SharedQuotaName returns the name of a customer's quota for its legacy name. It returns nil for any other name, and for
 // a name that checks still charge as a [Former].
-func (s Renames) sharedQuotaName(name counter.Name) counter.Name {
+func (s Renames) SharedQuotaName(name counter.Name) counter.Name {
 	ordinary, _ := name.CutPreflight()
 	p := name.Cut()
 	tier := string(p.Tier)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // Version orders the writes of an entity: by Count, then by Node. Its fields are:
@@ -73,11 +74,11 @@ func (entryFormat) Join(kind, key string) rules.EntityName {
 }
 
 func (entryFormat) Pack(name rules.EntityName, body []byte) []byte {
-	return rules.PackEntity(name, body)
+	return upgrade.Pack(name, body)
 }
 
 func (entryFormat) Unpack(name rules.EntityName, packed []byte) []byte {
-	return rules.UnpackEntity(name, packed)
+	return upgrade.Unpack(name, packed)
 }
 
 // digestPart returns an entry's part in a store's digest.

@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // The law of replication: stores write and exchange in any order; then, whatever
@@ -116,7 +117,7 @@ func checkSums(t *rapid.T, s *Store) {
 		}
 		digest += replicated.Hash(e.Stamp())
 		version = max(version, e.Version.Count)
-		size += len(name.Name) + len(rules.PackEntity(name, e.Body))
+		size += len(name.Name) + len(upgrade.Pack(name, e.Body))
 	}
 	if s.Summary() != (Summary{Version: version, Digest: digest}) || s.entries.Bytes() != size {
 		t.Fatalf("%+v and %d bytes, want %x, %d and %d", s.Summary(), s.entries.Bytes(), digest, version, size)

@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // Put writes an entity, and returns what it replaces: the zero Entry or a tombstone
@@ -197,7 +198,7 @@ func (s *Store) prepareEntries(changes map[rules.EntityName][]byte, set *rules.S
 		if err := e.Check(); err != nil {
 			return nil, nil, err
 		}
-		if err := rules.CheckPacked(name, body); err != nil {
+		if err := upgrade.CheckPacked(name, body); err != nil {
 			return nil, nil, err
 		}
 		written = append(written, e)

@@ -12,6 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // Source is a rule file, or a folder with files of Envoy's rate limit service.
@@ -154,9 +155,9 @@ func (s Source) tooLarge() error {
 
 func (s Source) parse(text *content) (*rules.Set, error) {
 	if text.folder {
-		return rules.ParseDomains(text.files, s.Folder.Merge)
+		return rules.ParseDomains(text.files, s.Folder.Merge, upgrade.Measure)
 	}
-	set, err := rules.Parse(s.Name, text.files[0].Data)
+	set, err := rules.ParseToStore(s.Name, text.files[0].Data, upgrade.Measure)
 	if err == nil && s.IgnoreRegions {
 		set = WithoutRegions(set)
 	}

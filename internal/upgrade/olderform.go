@@ -1,4 +1,4 @@
-package packed
+package upgrade
 
 import (
 	"bytes"
@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // The fields that are packed into white space; see blanks. These lists are frozen, because packed bodies are
@@ -112,7 +114,7 @@ func encode(v any) []byte {
 
 // splitBody returns the fields and the rules of a tier or client. It returns false for other entities,
 // and for a body that certainly has no new field. Then it does not allocate.
-func splitBody(name Entity, body []byte) (jsonObject, []jsonObject, bool) {
+func splitBody(name schema.EntityName, body []byte) (jsonObject, []jsonObject, bool) {
 	if name.Kind != tierKind && name.Kind != clientKind {
 		return nil, nil, false
 	}
@@ -127,7 +129,7 @@ func splitBody(name Entity, body []byte) (jsonObject, []jsonObject, bool) {
 
 // NewField returns the first field of a canonical body that version 0.2.0 does not support, such as
 // "rules[0].counter", or "".
-func NewField(name Entity, body []byte) string {
+func NewField(name schema.EntityName, body []byte) string {
 	fields, rules, _ := splitBody(name, body)
 	for _, f := range fields {
 		if slices.Contains(packedClientFields, f.key) {
@@ -150,12 +152,12 @@ func NewField(name Entity, body []byte) string {
 // olderRules returns an entity's rules as version 0.2.0 is to read them, with nil for a rule that
 // it must not have. The new fields are left out. But a rule with always: true or by: [everyone] should
 // not replace a rule that it would leave alone here.
-func olderRules(name Entity, rules []jsonObject) []jsonObject {
+func olderRules(name schema.EntityName, rules []jsonObject) []jsonObject {
 	older := make([]jsonObject, len(rules))
 	for i, rule := range rules {
 		plain := rule.without(packedRuleFields)
 		switch {
-		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (Entity{tierKind, defaultTier}):
+		case rule.get("by") == byEveryoneJSON && rule.get("unlimited") != "" && name != (schema.EntityName{Kind: tierKind, Name: defaultTier}):
 			older[i] = nil // it would lift the limits by route of the tiers that come later
 		case rule.get("by") == byEveryoneJSON:
 			older[i] = countedByPattern(plain, byRouteJSON, rules)
@@ -170,13 +172,13 @@ func olderRules(name Entity, rules []jsonObject) []jsonObject {
 
 // olderAlways returns what stands for a rule with always: true. Where it can, it keeps the rule's by,
 // and so its counters.
-func olderAlways(name Entity, rule jsonObject, all []jsonObject) jsonObject {
+func olderAlways(name schema.EntityName, rule jsonObject, all []jsonObject) jsonObject {
 	if priority, found := topPriority(rule, all); found {
 		return rule.with("priority", strconv.Itoa(priority)) // rules that tie all apply
 	}
 	yielding := rule.with("priority", strconv.Itoa(-maxPriority)) // it may still replace a tier's rule
 	by := byOf(rule)
-	isLast := name == (Entity{tierKind, defaultTier}) && rule.get("route_pattern") == ""
+	isLast := name == (schema.EntityName{Kind: tierKind, Name: defaultTier}) && rule.get("route_pattern") == ""
 	if isLast || slices.Contains(by, "route") || len(by) == maxDimensions {
 		return yielding
 	}
@@ -226,8 +228,8 @@ func byOf(rule jsonObject) (by []string) {
 	return by
 }
 
-// MayRewriteRules reports whether the older form of a canonical body may have rules with another dimension, pattern
+// mayRewriteRules reports whether the older form of a canonical body may have rules with another dimension, pattern
 // or priority. Otherwise the older form only lacks fields, so it is valid if the body is valid.
-func MayRewriteRules(body []byte) bool {
+func mayRewriteRules(body []byte) bool {
 	return bytes.Contains(body, []byte(`"always":`)) || bytes.Contains(body, []byte(byEveryoneJSON))
 }

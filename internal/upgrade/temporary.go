@@ -1,9 +1,11 @@
-package packed
+package upgrade
 
 import (
 	"bytes"
 	"fmt"
 	"regexp"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Wherever rules are sent or stored, a temporary override inside a permanent one is spelled as the override of a rule
@@ -20,12 +22,12 @@ var (
 	disguisedTemporary = regexp.MustCompile(`\},"\\u0074emporary override \d+":(\{[^{}]*\})`)
 )
 
-func mayHaveTemporary(kind string, body []byte) bool {
+func mayHaveTemporary(kind schema.EntityKind, body []byte) bool {
 	return (kind == clientKind || kind == accountKind) && bytes.Contains(body, []byte("emporary"))
 }
 
 // disguiseTemporary returns an entity's canonical body in the form that nodes send and store.
-func disguiseTemporary(kind string, body []byte) []byte {
+func disguiseTemporary(kind schema.EntityKind, body []byte) []byte {
 	if !mayHaveTemporary(kind, body) {
 		return body
 	}
@@ -38,7 +40,7 @@ func disguiseTemporary(kind string, body []byte) []byte {
 }
 
 // revealTemporary reverses disguiseTemporary.
-func revealTemporary(kind string, body []byte) []byte {
+func revealTemporary(kind schema.EntityKind, body []byte) []byte {
 	if !mayHaveTemporary(kind, body) {
 		return body
 	}

@@ -1,12 +1,10 @@
-package packed
+package upgrade
 
-import "bytes"
+import (
+	"bytes"
 
-// Entity says what a body describes, such as the tier "free". The packed form depends on both fields.
-type Entity struct {
-	Kind string
-	Name string
-}
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
+)
 
 // The kinds of entities that have more disguises than those of durability.
 const (
@@ -16,7 +14,7 @@ const (
 )
 
 // Pack returns the packed form of a canonical body. If the body needs no disguise, Pack returns the body itself.
-func Pack(name Entity, body []byte) []byte {
+func Pack(name schema.EntityName, body []byte) []byte {
 	body = DisguiseAsync(body) // first, because the remainder may have it too
 	body = disguiseTemporary(name.Kind, body)
 	older, rest := splitOlder(name, body)
@@ -27,13 +25,13 @@ func Pack(name Entity, body []byte) []byte {
 }
 
 // Unpack reverses [Pack]. It ignores white space that Pack did not write, and leaves a canonical body as it is.
-func Unpack(name Entity, packed []byte) []byte {
+func Unpack(name schema.EntityName, packed []byte) []byte {
 	body := RevealAsync(joinPacked(name, packed))
 	return revealTemporary(name.Kind, body)
 }
 
 // joinPacked reverses the steps of [Pack] that follow disguiseTemporary.
-func joinPacked(name Entity, packed []byte) []byte {
+func joinPacked(name schema.EntityName, packed []byte) []byte {
 	body := RevealDisk(packed)
 	older := bytes.TrimRight(body, blanks)
 	if len(older) == len(body) {
@@ -46,7 +44,7 @@ func joinPacked(name Entity, packed []byte) []byte {
 	return whole
 }
 
-// HasRemainder reports whether a result of [Pack] has fields that are encoded in white space.
-func HasRemainder(packed []byte) bool {
+// hasRemainder reports whether a result of [Pack] has fields that are encoded in white space.
+func hasRemainder(packed []byte) bool {
 	return len(bytes.TrimRight(packed, blanks)) < len(packed)
 }

@@ -1,9 +1,11 @@
-package packed
+package upgrade
 
 import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A tier or client with a packed field is sent and stored in its older form, which version 0.2.0 could read,
@@ -54,7 +56,7 @@ func readBlanks(text []byte) []byte {
 }
 
 // splitOlder returns the older form of a canonical body and its remainder, or the body and nil.
-func splitOlder(name Entity, body []byte) ([]byte, *remainder) {
+func splitOlder(name schema.EntityName, body []byte) ([]byte, *remainder) {
 	fields, rules, ok := splitBody(name, body)
 	if !ok {
 		return body, nil
