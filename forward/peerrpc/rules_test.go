@@ -3,6 +3,8 @@ package peerrpc
 import (
 	"context"
 	"fmt"
+	"iter"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,9 +122,9 @@ type stuck struct {
 	free chan struct{}
 }
 
-func (s stuck) Since(uint64) ([]live.Entry, uint64, bool) {
+func (s stuck) All() (iter.Seq[live.Entry], uint64) {
 	<-s.free
-	return nil, 0, true
+	return slices.Values([]live.Entry(nil)), 0
 }
 
 func TestRulesOfWhoSaysNothing(t *testing.T) {
@@ -190,7 +192,7 @@ func TestBadStampsEndTheStream(t *testing.T) {
 		defer p.stop()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, _, err := p.pool.Rules(ctx, ownerMember, liar{})
+		_, _, err := p.pool.Rules(ctx, ownerMember, liar{live.NewStore("liar")})
 		if status.Code(err) != codes.InvalidArgument || !strings.Contains(log.take(), "refused a peer's stream") {
 			t.Errorf("%v", err)
 		}
@@ -198,7 +200,7 @@ func TestBadStampsEndTheStream(t *testing.T) {
 }
 
 // liar has stamps that no store has.
-type liar struct{}
+type liar struct{ *live.Store }
 
 func (liar) Summary() live.Summary { return live.Summary{Digest: 12345} }
 

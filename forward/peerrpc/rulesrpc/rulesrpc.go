@@ -29,6 +29,8 @@ import (
 // Giver has rules to give: a *live.Store. digest is of all that it has, and so what the
 // caller then includes.
 type Giver interface {
+	All() (entries iter.Seq[live.Entry], digest uint64)
+	Latest(digests []uint64) (latest uint64, ok bool)
 	Since(theirs uint64) (entries []live.Entry, digest uint64, ok bool)
 	Newer(than []live.Stamp) (entries []live.Entry, digest uint64)
 }
@@ -39,8 +41,8 @@ func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesRespo
 	if err != nil {
 		return err
 	}
-	if store, ok := from.(bulk); ok && asked.Digest == 0 {
-		entries, digest := store.All()
+	if asked.Digest == 0 {
+		entries, digest := from.All()
 		return sendEntries(entries, digest, stream.Send)
 	}
 	entries, digest, ok := from.Since(sharedDigest(from, asked))
@@ -57,26 +59,10 @@ func Give(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.RulesRespo
 	return sendEntries(slices.Values(entries), digest, stream.Send)
 }
 
-// bulk is a Giver or Caller that can transfer many entries with little memory, as a *live.Store can.
-type bulk interface {
-	All() (entries iter.Seq[live.Entry], digest uint64)
-	Collect(ctx context.Context, batches iter.Seq[[]live.Entry]) ([]live.Entry, error)
-}
-
-// history is a Giver or Caller that remembers earlier digests, as a *live.Store does.
-type history interface {
-	Included() []uint64
-	Latest(digests []uint64) (latest uint64, ok bool)
-}
-
 // sharedDigest returns the latest of the giver's digests that the caller includes, or else the
 // caller's own digest.
 func sharedDigest(from Giver, asked *peerpb.RulesRequest) uint64 {
-	h, remembers := from.(history)
-	if !remembers {
-		return asked.Digest
-	}
-	latest, ok := h.Latest(append(asked.Sums, asked.Digest))
+	latest, ok := from.Latest(append(asked.Sums, asked.Digest))
 	if !ok {
 		return asked.Digest
 	}
@@ -102,7 +88,9 @@ func receiveStamps(stream grpc.BidiStreamingServer[peerpb.RulesRequest, peerpb.R
 // Caller has some rules, and lacks others: a *live.Store.
 type Caller interface {
 	Summary() live.Summary
+	Included() []uint64
 	Digest() []live.Stamp
+	Collect(ctx context.Context, batches iter.Seq[[]live.Entry]) ([]live.Entry, error)
 }
 
 // pause is for how long nothing may come or go, not even a connection.
@@ -149,12 +137,7 @@ func (w watched) RecvMsg(m any) error {
 
 // firstRequest has the included digests in Sums.
 func firstRequest(have Caller) *peerpb.RulesRequest {
-	m := &peerpb.RulesRequest{Digest: have.Summary().Digest}
-	h, remembers := have.(history)
-	if remembers {
-		m.Sums = h.Included()
-	}
-	return m
+	return &peerpb.RulesRequest{Digest: have.Summary().Digest, Sums: have.Included()}
 }
 
 // ask returns the errors of Recv: they say why Send failed.
@@ -170,7 +153,7 @@ func ask(ctx context.Context, stream grpc.BidiStreamingClient[peerpb.RulesReques
 		return nil, 0, err
 	}
 	answer := answer{stream: stream, first: first}
-	entries, err := collect(ctx, have, answer.batches)
+	entries, err := have.Collect(ctx, answer.batches)
 	if answer.invalid != nil {
 		return nil, 0, answer.invalid
 	}
@@ -178,13 +161,6 @@ func ask(ctx context.Context, stream grpc.BidiStreamingClient[peerpb.RulesReques
 		return entries, 0, err
 	}
 	return entries, first.Digest, nil
-}
-
-func collect(ctx context.Context, have Caller, batches iter.Seq[[]live.Entry]) ([]live.Entry, error) {
-	if store, ok := have.(bulk); ok {
-		return store.Collect(ctx, batches)
-	}
-	return slices.Concat(slices.Collect(batches)...), nil
 }
 
 // answer is the messages with which a member sends its entries.
