@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -25,7 +24,7 @@ func readAsReleased(t *testing.T, dir string) (digest uint64, entries int) {
 	if header != fmt.Sprintf("ringlimit-rules/1 %x", sha256.Sum256([]byte(content))) {
 		t.Fatalf("the first line is %q", header)
 	}
-	list, err := replicated.Decode[rules.EntityName, entryFormat]([]byte(content))
+	list, err := replicated.Decode[entryFormat]([]byte(content))
 	if err != nil {
 		t.Fatal(err)
 	}

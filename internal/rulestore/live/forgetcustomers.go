@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 )
 
 // Keys are rotated without end, so the tombstones of clients and accounts cannot stay forever. Once there are many,
@@ -107,7 +108,7 @@ func (s *Store) olderCustomerTombstones() []rules.EntityName {
 	}
 	sort.Slice(tombstones, func(i, j int) bool {
 		a, b := tombstones[i], tombstones[j]
-		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), s.entries.CompareNames(a.Name, b.Name)) < 0
+		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), replicated.CompareNames(a.Name, b.Name)) < 0
 	})
 	names := make([]rules.EntityName, len(tombstones)-s.deleted.keep)
 	for i := range names {

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/files/wholefile"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 )
 
@@ -58,7 +57,7 @@ func (r *Rules) adoptFile(path string) error {
 	if err != nil {
 		return err
 	}
-	entries, err := replicated.Decode[rules.EntityName, entryFormat](content)
+	entries, err := replicated.Decode[entryFormat](content)
 	if err != nil {
 		return errors.Join(err, os.Rename(path, path+".damaged"))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 )
 
 // errTooMuch is why entries of others are refused as a whole.
@@ -71,7 +72,7 @@ func (s *Store) withoutForgotten(later []Entry, now time.Time) []Entry {
 // rulesAfter returns the rules, without tables, that a result of later leads to. s.mu is held.
 func (s *Store) rulesAfter(later []Entry) (set *rules.Set, warnings []string) {
 	if s.entries.Len() == 0 && s.ownFile != nil && len(later) > largeTransfer {
-		return s.derivedFrom(withoutTables(s.ownFile), later)
+		return derivedFrom(withoutTables(s.ownFile), later)
 	}
 	bodies := map[rules.EntityName][]byte{}
 	for _, e := range later {
@@ -84,11 +85,11 @@ func (s *Store) rulesAfter(later []Entry) (set *rules.Set, warnings []string) {
 
 // derivedFrom returns the rules that have exactly the entities among the entries, which are sorted by name. They
 // share their memory with the configured rules, which usually have the same customers.
-func (s *Store) derivedFrom(configured *rules.Set, entries []Entry) (set *rules.Set, warnings []string) {
+func derivedFrom(configured *rules.Set, entries []Entry) (set *rules.Set, warnings []string) {
 	changes := map[rules.EntityName][]byte{}
 	for name := range namesIn(configured) {
 		_, found := slices.BinarySearchFunc(entries, name, func(e Entry, name rules.EntityName) int {
-			return s.entries.CompareNames(e.Name, name)
+			return replicated.CompareNames(e.Name, name)
 		})
 		if !found {
 			changes[name] = nil

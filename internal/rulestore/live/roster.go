@@ -135,7 +135,7 @@ func (r *Rules) areAllNodes(members []membership.Member) bool {
 func (s *Store) recordedNodes() (names []membership.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range s.entries.Keys(string(nodeRecord)) {
+	for name := range s.entries.Keys(nodeRecord) {
 		names = append(names, membership.NodeID(name))
 	}
 	return names

@@ -19,8 +19,8 @@ const (
 
 // Check says what no store would have written. Entries of others are checked
 // before they are merged.
-func (e Entry[N, F]) Check() error {
-	if err := (Stamp[N, F]{Name: e.Name, Version: e.Version}).Check(); err != nil {
+func (e Entry[F]) Check() error {
+	if err := (Stamp[F]{Name: e.Name, Version: e.Version}).Check(); err != nil {
 		return err
 	}
 	if len(e.Body) > MaxBody {
@@ -34,10 +34,8 @@ func (e Entry[N, F]) Check() error {
 
 // Check says what no store would have written. A kind that this version does not
 // know is right: the entry is for a later version, and passed on.
-func (s Stamp[N, F]) Check() error {
-	var format F
-	kind, name := format.Split(s.Name)
-	node := s.Version.Node
+func (s Stamp[F]) Check() error {
+	kind, name, node := string(s.Name.Kind), s.Name.Name, s.Version.Node
 	switch {
 	case !isWord(kind):
 		return fmt.Errorf("kind %q: want 1 to %d letters a to z", kind[:min(len(kind), maxKind)], maxKind)

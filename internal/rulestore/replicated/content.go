@@ -5,39 +5,41 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Stored is an entry of a [Map], with the values that the map has computed for it.
-type Stored[N comparable, F Format[N]] struct {
-	Entry[N, F]
+type Stored[F Format] struct {
+	Entry[F]
 	bodySum    uint64
 	packedBody []byte // for most entries, the same bytes as Body
 }
 
-func newStored[N comparable, F Format[N]](e Entry[N, F]) Stored[N, F] {
+func newStored[F Format](e Entry[F]) Stored[F] {
 	packed := e.packed()
-	return Stored[N, F]{e, packed.sum(), packed.Body}
+	return Stored[F]{e, packed.sum(), packed.Body}
 }
 
 // Stamp is [Entry.Stamp] without the work.
-func (e Stored[N, F]) Stamp() Stamp[N, F] { return Stamp[N, F]{e.Name, e.Version, e.bodySum} }
+func (e Stored[F]) Stamp() Stamp[F] { return Stamp[F]{e.Name, e.Version, e.bodySum} }
 
 // packed is [Entry.packed] without the work.
-func (e Stored[N, F]) packed() Entry[N, F] { return Entry[N, F]{e.Name, e.Version, e.packedBody} }
+func (e Stored[F]) packed() Entry[F] { return Entry[F]{e.Name, e.Version, e.packedBody} }
 
 // size is [Entry.size] without the work.
-func (e Stored[N, F]) size() int { return keyLength[N, F](e.Name) + len(e.packedBody) }
+func (e Stored[F]) size() int { return len(e.Name.Name) + len(e.packedBody) }
 
 // content is [Stored] without the name. It is immutable, so entries can share it.
-type content[N comparable, F Format[N]] struct {
+type content[F Format] struct {
 	version Version
 	body    []byte
 	bodySum uint64
 	packed  *[]byte // nil unless packing changes the body, which is rare
 }
 
-func (c *content[N, F]) named(name N) Stored[N, F] {
-	e := Stored[N, F]{Entry[N, F]{name, c.version, c.body}, c.bodySum, c.body}
+func (c *content[F]) named(name schema.EntityName) Stored[F] {
+	e := Stored[F]{Entry[F]{name, c.version, c.body}, c.bodySum, c.body}
 	if c.packed != nil {
 		e.packedBody = *c.packed
 	}
@@ -46,14 +48,14 @@ func (c *content[N, F]) named(name N) Stored[N, F] {
 
 // recentContents gives entries with the same version and body one content. It is for one change, which may have many
 // equal bodies. It is small, because the other bodies are mostly unique.
-type recentContents[N comparable, F Format[N]] [256]*content[N, F]
+type recentContents[F Format] [256]*content[F]
 
-func (r *recentContents[N, F]) of(e Stored[N, F]) *content[N, F] {
+func (r *recentContents[F]) of(e Stored[F]) *content[F] {
 	slot := &r[e.bodySum>>56]
 	if c := *slot; c != nil && c.version == e.Version && c.bodySum == e.bodySum && bytes.Equal(c.body, e.Body) {
 		return c
 	}
-	c := &content[N, F]{version: e.Version, body: e.Body, bodySum: e.bodySum}
+	c := &content[F]{version: e.Version, body: e.Body, bodySum: e.bodySum}
 	if !bytes.Equal(e.Body, e.packedBody) {
 		c.packed = new(e.packedBody)
 	}
@@ -63,27 +65,27 @@ func (r *recentContents[N, F]) of(e Stored[N, F]) *content[N, F] {
 
 // snapshot is the entries of a map at one time, by kind. It can be read while the map changes, and takes less than a
 // third of the memory of a list of entries.
-type snapshot[N comparable, F Format[N]] map[string][]keyedContent[N, F]
+type snapshot[F Format] map[schema.EntityKind][]keyedContent[F]
 
-type keyedContent[N comparable, F Format[N]] struct {
+type keyedContent[F Format] struct {
 	key     string
-	content *content[N, F]
+	content *content[F]
 }
 
 // snapshot returns the entries, except those that the changes replace.
-func (m *Map[N, F]) snapshot(changed []Entry[N, F]) snapshot[N, F] {
-	replaced := map[N]bool{}
+func (m *Map[F]) snapshot(changed []Entry[F]) snapshot[F] {
+	replaced := map[schema.EntityName]bool{}
 	for _, e := range changed {
 		if _, exists := m.Find(e.Name); exists {
 			replaced[e.Name] = true
 		}
 	}
-	all := snapshot[N, F]{}
+	all := snapshot[F]{}
 	for kind, ofKind := range m.kinds {
-		list := make([]keyedContent[N, F], 0, len(ofKind))
+		list := make([]keyedContent[F], 0, len(ofKind))
 		for key, c := range ofKind {
-			if !replaced[m.format.Join(kind, key)] {
-				list = append(list, keyedContent[N, F]{key, c})
+			if !replaced[schema.EntityName{Kind: kind, Name: key}] {
+				list = append(list, keyedContent[F]{key, c})
 			}
 		}
 		all[kind] = list
@@ -92,18 +94,17 @@ func (m *Map[N, F]) snapshot(changed []Entry[N, F]) snapshot[N, F] {
 }
 
 // sort sorts the entries of each kind by key.
-func (s snapshot[N, F]) sort() {
+func (s snapshot[F]) sort() {
 	for _, list := range s {
-		slices.SortFunc(list, func(a, b keyedContent[N, F]) int { return cmp.Compare(a.key, b.key) })
+		slices.SortFunc(list, func(a, b keyedContent[F]) int { return cmp.Compare(a.key, b.key) })
 	}
 }
 
 // all yields the entries by kind, in their packed form.
-func (s snapshot[N, F]) all(yield func(Entry[N, F]) bool) {
-	var format F
+func (s snapshot[F]) all(yield func(Entry[F]) bool) {
 	for _, kind := range slices.Sorted(maps.Keys(s)) {
 		for _, e := range s[kind] {
-			if !yield(e.content.named(format.Join(kind, e.key)).packed()) {
+			if !yield(e.content.named(schema.EntityName{Kind: kind, Name: e.key}).packed()) {
 				return
 			}
 		}

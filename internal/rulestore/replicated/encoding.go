@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"iter"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // The file's entries are encoded and decoded one at a time, because package json would need several times the size of
@@ -14,16 +16,16 @@ import (
 // entryJSON is an entry in the file. The body is a string, so that not a byte of
 // it changes.
 type entryJSON struct {
-	Kind  string  `json:"kind"`
-	Name  string  `json:"name"`
-	Count uint64  `json:"count"`
-	Node  string  `json:"node"`
-	Body  *string `json:"body"` // null: deleted
+	Kind  schema.EntityKind `json:"kind"`
+	Name  string            `json:"name"`
+	Count uint64            `json:"count"`
+	Node  string            `json:"node"`
+	Body  *string           `json:"body"` // null: deleted
 }
 
 // packedEntries yields the entries in the form in which they are stored.
-func packedEntries[N comparable, F Format[N]](entries []Entry[N, F]) iter.Seq[Entry[N, F]] {
-	return func(yield func(Entry[N, F]) bool) {
+func packedEntries[F Format](entries []Entry[F]) iter.Seq[Entry[F]] {
+	return func(yield func(Entry[F]) bool) {
 		for _, e := range entries {
 			if !yield(e.packed()) {
 				return
@@ -33,7 +35,7 @@ func packedEntries[N comparable, F Format[N]](entries []Entry[N, F]) iter.Seq[En
 }
 
 // encodeMore returns entries as they are inserted at the end of the array.
-func encodeMore[N comparable, F Format[N]](entries []Entry[N, F]) []byte {
+func encodeMore[F Format](entries []Entry[F]) []byte {
 	var array bytes.Buffer
 	_ = Encode(&array, packedEntries(entries)) // a Buffer does not fail
 	more := bytes.TrimSuffix(array.Bytes(), []byte(ArrayEnd))
@@ -42,18 +44,16 @@ func encodeMore[N comparable, F Format[N]](entries []Entry[N, F]) []byte {
 }
 
 // Encode writes one JSON array with a line for each entry of the lists. The entries must be packed.
-func Encode[N comparable, F Format[N]](w io.Writer, lists ...iter.Seq[Entry[N, F]]) error {
+func Encode[F Format](w io.Writer, lists ...iter.Seq[Entry[F]]) error {
 	var line bytes.Buffer
 	enc := json.NewEncoder(&line)
 	enc.SetEscapeHTML(false)
-	var format F
 	var j entryJSON
 	var body string
 	before, end := "[\n", "[\n]\n"
 	for _, list := range lists {
 		for e := range list {
-			kind, key := format.Split(e.Name)
-			j = entryJSON{kind, key, e.Version.Count, e.Version.Node, nil}
+			j = entryJSON{e.Name.Kind, e.Name.Name, e.Version.Count, e.Version.Node, nil}
 			if e.Body != nil {
 				body = string(e.Body)
 				j.Body = &body
@@ -74,18 +74,18 @@ func Encode[N comparable, F Format[N]](w io.Writer, lists ...iter.Seq[Entry[N, F
 var errNotAnArray = errors.New("it is not one JSON array")
 
 // Decode returns the entries of a JSON array.
-func Decode[N comparable, F Format[N]](content []byte) ([]Entry[N, F], error) {
+func Decode[F Format](content []byte) ([]Entry[F], error) {
 	dec := json.NewDecoder(bytes.NewReader(content))
 	first, err := dec.Token()
 	if err != nil {
 		return nil, err
 	}
-	var entries []Entry[N, F]
+	var entries []Entry[F]
 	switch first {
 	case nil: // an empty list
 	case json.Delim('['):
 		lines := bytes.Count(content, []byte("}\n")) + bytes.Count(content, []byte("},\n"))
-		if entries, err = decodeItems[N, F](dec, lines); err != nil {
+		if entries, err = decodeItems[F](dec, lines); err != nil {
 			return nil, err
 		}
 	default:
@@ -98,17 +98,16 @@ func Decode[N comparable, F Format[N]](content []byte) ([]Entry[N, F], error) {
 }
 
 // decodeItems reads the rest of an array, which probably has this many items.
-func decodeItems[N comparable, F Format[N]](dec *json.Decoder, expected int) ([]Entry[N, F], error) {
-	entries := make([]Entry[N, F], 0, min(expected, maxFileEntries))
-	var format F
+func decodeItems[F Format](dec *json.Decoder, expected int) ([]Entry[F], error) {
+	entries := make([]Entry[F], 0, min(expected, maxFileEntries))
 	var j entryJSON
-	var previous Entry[N, F]
+	var previous Entry[F]
 	for dec.More() {
 		j = entryJSON{}
 		if err := dec.Decode(&j); err != nil {
 			return nil, err
 		}
-		e := Entry[N, F]{Name: format.Join(j.Kind, j.Name), Version: Version{j.Count, j.Node}}
+		e := Entry[F]{Name: schema.EntityName{Kind: j.Kind, Name: j.Name}, Version: Version{j.Count, j.Node}}
 		if j.Body != nil {
 			e.Body = []byte(*j.Body)
 		}

@@ -19,7 +19,7 @@ func TestFileRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		entries := rapid.SliceOf(rapid.Custom(func(t *rapid.T) entry {
 			e := entry{
-				name{rapid.StringMatching(`[a-z]{1,8}`).Draw(t, "kind"), rapid.StringN(1, 20, 512).Draw(t, "name")},
+				nameOf(rapid.StringMatching(`[a-z]{1,8}`).Draw(t, "kind"), rapid.StringN(1, 20, 512).Draw(t, "name")),
 				Version{rapid.Uint64Max(MaxCount).Draw(t, "count"), rapid.StringN(1, 8, 128).Draw(t, "node")}, nil,
 			}
 			if rapid.Bool().Draw(t, "alive") {
@@ -27,7 +27,7 @@ func TestFileRoundTrip(t *testing.T) {
 			}
 			return e
 		})).Draw(t, "entries")
-		got, err := Decode[name, format](encode(entries))
+		got, err := Decode[format](encode(entries))
 		if err != nil || len(got) != len(entries) {
 			t.Fatal(err)
 		}
@@ -44,11 +44,11 @@ func FuzzFile(f *testing.F) {
 	f.Add([]byte(`[{"kind":"tier","name":"free","count":1,"node":"a","body":"{}"},{"kind":"client","name":"x","count":2,"node":"b","body":null}]`))
 	f.Add([]byte("[]"))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		entries, err := Decode[name, format](content)
+		entries, err := Decode[format](content)
 		if err != nil {
 			return
 		}
-		again, err := Decode[name, format](encode(entries))
+		again, err := Decode[format](encode(entries))
 		if err != nil || len(again) != len(entries) {
 			t.Fatalf("%q: %v", content, err)
 		}
@@ -64,7 +64,7 @@ func TestDecodeTakesOnlyAWholeArray(t *testing.T) {
 	} {
 		var want []entryJSON
 		wantErr := json.Unmarshal([]byte(content), &want)
-		got, err := Decode[name, format]([]byte(content))
+		got, err := Decode[format]([]byte(content))
 		if (err == nil) != (wantErr == nil) || err == nil && len(got) != len(want) {
 			t.Errorf("%q: got %d entries, %v; want %d, %v", content, len(got), err, len(want), wantErr)
 		}

@@ -7,12 +7,18 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net/url"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Version orders the writes of a name: by Count, then by Node.
 type Version struct {
-	Count uint64 // a Lamport count
-	Node  string // the writer
+	// Count is a Lamport count. Each write takes at least one more than the highest count that its node has seen in
+	// any entry. The initial rules have the count 0, so that any write is later.
+	Count uint64
+	// Node is the node that made the write. For the count 0 it is a hash of the content instead, so that nodes that
+	// begin with equal files have equal entries.
+	Node string
 }
 
 // Compare is negative when v is the earlier one.
@@ -21,25 +27,23 @@ func (v Version) Compare(w Version) int {
 }
 
 // Stamp is an entry without its content.
-type Stamp[N comparable, F Format[N]] struct {
-	Name    N
+type Stamp[F Format] struct {
+	Name    schema.EntityName
 	Version Version
-	// Sum is of the content. It decides between contents of one version: a node
+	// Sum is of the content, and 0 for a tombstone. It decides between contents of one version: a node
 	// that lost its memory while it was cut off may give a version twice.
 	Sum uint64
 }
 
 // Compare orders stamps of one name; negative: s is the earlier one.
-func (s Stamp[N, F]) Compare(t Stamp[N, F]) int {
+func (s Stamp[F]) Compare(t Stamp[F]) int {
 	return cmp.Or(s.Version.Compare(t.Version), cmp.Compare(s.Sum, t.Sum))
 }
 
 // Hash returns a hash of a stamp that is suitable for a digest; see [New].
-func Hash[N comparable, F Format[N]](s Stamp[N, F]) uint64 {
-	var format F
-	kind, key := format.Split(s.Name)
+func Hash[F Format](s Stamp[F]) uint64 {
 	b := make([]byte, 0, 128)
-	for _, part := range []string{kind, key, s.Version.Node} {
+	for _, part := range []string{string(s.Name.Kind), s.Name.Name, s.Version.Node} {
 		b = append(binary.AppendUvarint(b, uint64(len(part))), part...)
 	}
 	b = binary.LittleEndian.AppendUint64(b, s.Version.Count)
@@ -49,50 +53,40 @@ func Hash[N comparable, F Format[N]](s Stamp[N, F]) uint64 {
 }
 
 // Entry is the latest write of a name.
-type Entry[N comparable, F Format[N]] struct {
-	Name    N
+type Entry[F Format] struct {
+	Name    schema.EntityName
 	Version Version
 	Body    []byte // nil in a tombstone
 }
 
 // Stamp is what the others compare.
-func (e Entry[N, F]) Stamp() Stamp[N, F] { return Stamp[N, F]{e.Name, e.Version, e.sum()} }
+func (e Entry[F]) Stamp() Stamp[F] { return Stamp[F]{e.Name, e.Version, e.sum()} }
 
 // packed returns the entry as nodes send and store it.
-func (e Entry[N, F]) packed() Entry[N, F] {
+func (e Entry[F]) packed() Entry[F] {
 	var format F
 	e.Body = format.Pack(e.Name, e.Body)
 	return e
 }
 
 // unpacked reverses packed.
-func (e Entry[N, F]) unpacked() Entry[N, F] {
+func (e Entry[F]) unpacked() Entry[F] {
 	var format F
 	e.Body = format.Unpack(e.Name, e.Body)
 	return e
 }
 
 // size counts the packed body, because that is what the bounds on files and transfers apply to.
-func (e Entry[N, F]) size() int { return keyLength[N, F](e.Name) + len(e.packed().Body) }
-
-func keyLength[N comparable, F Format[N]](name N) int {
-	var format F
-	_, key := format.Split(name)
-	return len(key)
-}
+func (e Entry[F]) size() int { return len(e.Name.Name) + len(e.packed().Body) }
 
 // Share returns e with the memory of another entry wherever the two are equal, so that one copy is freed.
-func Share[N comparable, F Format[N]](e, other Entry[N, F]) Entry[N, F] {
-	var format F
-	kind, key := format.Split(e.Name)
-	otherKind, otherKey := format.Split(other.Name)
-	if kind == otherKind {
-		kind = otherKind
+func Share[F Format](e, other Entry[F]) Entry[F] {
+	if e.Name.Kind == other.Name.Kind {
+		e.Name.Kind = other.Name.Kind
 	}
-	if key == otherKey {
-		key = otherKey
+	if e.Name.Name == other.Name.Name {
+		e.Name.Name = other.Name.Name
 	}
-	e.Name = format.Join(kind, key)
 	if e.Version.Node == other.Version.Node {
 		e.Version.Node = other.Version.Node
 	}
@@ -104,7 +98,7 @@ func Share[N comparable, F Format[N]](e, other Entry[N, F]) Entry[N, F] {
 
 // sum is the same for e and e.packed, so that all versions have the same. It is never 0 for a
 // body: a tombstone differs from it.
-func (e Entry[N, F]) sum() uint64 {
+func (e Entry[F]) sum() uint64 {
 	if e.Body == nil {
 		return 0
 	}
@@ -113,12 +107,12 @@ func (e Entry[N, F]) sum() uint64 {
 }
 
 // ETag is the entry's entity tag; see [Stamp.ETag].
-func (e Entry[N, F]) ETag() string { return e.Stamp().ETag() }
+func (e Entry[F]) ETag() string { return e.Stamp().ETag() }
 
 // ETag is the stamp as a strong entity tag, quotes included. The sum is in it because
 // a version alone may be given to two contents; see [Stamp]. What would end a tag or
 // a list of them is escaped.
-func (s Stamp[N, F]) ETag() string {
+func (s Stamp[F]) ETag() string {
 	return fmt.Sprintf(`"%d-%s-%016x"`, s.Version.Count, url.PathEscape(s.Version.Node), s.Sum)
 }
 

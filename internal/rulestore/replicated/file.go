@@ -31,7 +31,7 @@ func (v *volume) add(size int) {
 	v.bytes += size + entryOverhead
 }
 
-func volumeOf[N comparable, F Format[N]](entries []Entry[N, F]) (v volume) {
+func volumeOf[F Format](entries []Entry[F]) (v volume) {
 	for _, e := range entries {
 		v.add(e.size())
 	}
@@ -48,8 +48,8 @@ type Storage interface {
 
 // File keeps the entries of a map on disk. It appends changes, and rewrites the file when half of it is superseded.
 // So the average cost of a change does not depend on the number of entries. No write waits long for a hung disk.
-type File[N comparable, F Format[N]] struct {
-	entries *Map[N, F]
+type File[F Format] struct {
+	entries *Map[F]
 	storage Storage
 	disk    hungdisk.Guard
 	written volume // in the file, superseded entries included
@@ -62,14 +62,14 @@ type File[N comparable, F Format[N]] struct {
 }
 
 // NewFile returns the file of a map. It does not touch the disk.
-func NewFile[N comparable, F Format[N]](entries *Map[N, F], storage Storage) *File[N, F] {
-	return &File[N, F]{entries: entries, storage: storage, incomplete: true}
+func NewFile[F Format](entries *Map[F], storage Storage) *File[F] {
+	return &File[F]{entries: entries, storage: storage, incomplete: true}
 }
 
 // Load returns the entries of the file, for the caller to merge into the map. The warnings are for the log.
-func (f *File[N, F]) Load() (entries []Entry[N, F], warnings []string, err error) {
+func (f *File[F]) Load() (entries []Entry[F], warnings []string, err error) {
 	warnings, err = f.storage.Load(func(content []byte) (err error) {
-		entries, err = Decode[N, F](content)
+		entries, err = Decode[F](content)
 		return err
 	})
 	f.written = volumeOf(entries)
@@ -77,25 +77,25 @@ func (f *File[N, F]) Load() (entries []Entry[N, F], warnings []string, err error
 }
 
 // MarkComplete says that the map has no entries besides the loaded ones, so that the next change may be appended.
-func (f *File[N, F]) MarkComplete() { f.incomplete = false }
+func (f *File[F]) MarkComplete() { f.incomplete = false }
 
 // ReplaceDamaged writes the map in place of a file that cannot be loaded, once copyAside has preserved that file.
 // If it fails, the next save tries again.
-func (f *File[N, F]) ReplaceDamaged(copyAside func() error) error {
+func (f *File[F]) ReplaceDamaged(copyAside func() error) error {
 	f.copyAside = copyAside
 	return f.Save(nil)
 }
 
 // Replace rewrites the file and removes its earlier versions, so that nothing remains of the entries that the map has
 // dropped. If it fails, the next save tries again.
-func (f *File[N, F]) Replace() error {
+func (f *File[F]) Replace() error {
 	f.incomplete = true
 	f.alone = true
 	return f.Save(nil)
 }
 
 // Save writes changes that the map does not have yet.
-func (f *File[N, F]) Save(changed []Entry[N, F]) error {
+func (f *File[F]) Save(changed []Entry[F]) error {
 	if f.disk.Hung() { // do not encode all entries in vain
 		f.timedOut = true
 		return hungdisk.ErrHung
@@ -108,7 +108,7 @@ func (f *File[N, F]) Save(changed []Entry[N, F]) error {
 
 // SaveAfterHang rewrites the file once a hung disk responds again. That removes a change that was refused but
 // reached the disk later, and adds the entries that came from other nodes in the meantime.
-func (f *File[N, F]) SaveAfterHang() {
+func (f *File[F]) SaveAfterHang() {
 	if !f.timedOut || f.disk.Hung() {
 		return
 	}
@@ -119,7 +119,7 @@ func (f *File[N, F]) SaveAfterHang() {
 }
 
 // EnsureSaved rewrites the file if the last save failed.
-func (f *File[N, F]) EnsureSaved() error {
+func (f *File[F]) EnsureSaved() error {
 	if !f.failed {
 		return nil
 	}
@@ -127,7 +127,7 @@ func (f *File[N, F]) EnsureSaved() error {
 }
 
 // write appends the changes, or rewrites the file.
-func (f *File[N, F]) write(changed []Entry[N, F]) error {
+func (f *File[F]) write(changed []Entry[F]) error {
 	if f.copyAside != nil {
 		if err := f.disk.Write(f.entries.Bytes(), f.copyAside); err != nil {
 			return err
@@ -152,14 +152,14 @@ func (f *File[N, F]) write(changed []Entry[N, F]) error {
 
 // rewrite replaces the file with the map's entries and the changes, whose volume is given. It encodes them as it
 // writes, because the file is about as large as the map is in memory.
-func (f *File[N, F]) rewrite(changed []Entry[N, F], more volume) error {
+func (f *File[F]) rewrite(changed []Entry[F], more volume) error {
 	unchanged := f.entries.snapshot(changed)
 	unchanged.sort()
 	f.written, f.incomplete = more, false
 	for e := range unchanged.all {
-		f.written.add(keyLength[N, F](e.Name) + len(e.Body))
+		f.written.add(len(e.Name.Name) + len(e.Body))
 	}
-	write := func(w io.Writer) error { return Encode[N, F](w, unchanged.all, packedEntries(changed)) }
+	write := func(w io.Writer) error { return Encode[F](w, unchanged.all, packedEntries(changed)) }
 	save := f.storage.Save
 	if f.alone {
 		save = f.storage.SaveAlone
@@ -171,13 +171,13 @@ func (f *File[N, F]) rewrite(changed []Entry[N, F], more volume) error {
 
 // worthAppending is false if the file would be twice as large as needed. It is also false for a large
 // change, because each addition is written again with the next one.
-func (f *File[N, F]) worthAppending(more, grown volume) bool {
+func (f *File[F]) worthAppending(more, grown volume) bool {
 	entries := f.entries.Len()
 	needed := f.entries.Bytes() + entries*entryOverhead
 	return grown.entries <= 2*entries && grown.bytes <= 2*needed && more.bytes <= needed/8
 }
 
 // supersede reports whether a reader would prefer the changes to the entries that the file has.
-func (f *File[N, F]) supersede(changed []Entry[N, F]) bool {
+func (f *File[F]) supersede(changed []Entry[F]) bool {
 	return !slices.ContainsFunc(changed, f.entries.Has)
 }

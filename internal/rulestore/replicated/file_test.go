@@ -43,7 +43,7 @@ func (s *memoryStorage) Save(write func(io.Writer) error) error {
 func TestLawTheFileHasTheMap(t *testing.T) {
 	var padding []entry // only a larger map appends to its file
 	for i := range 16 {
-		padding = append(padding, entry{name{"pad", fmt.Sprint(i)}, Version{1, "n"}, nil})
+		padding = append(padding, entry{nameOf("pad", fmt.Sprint(i)), Version{1, "n"}, nil})
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		m, storage := newMap(), new(memoryStorage)

@@ -3,7 +3,7 @@ package replicated
 import "testing"
 
 func TestJournalIsBounded(t *testing.T) {
-	var j journal[name]
+	var j journal
 	for i := range uint64(10) {
 		j.note(i, make([]name, maxChanged/3))
 	}
@@ -18,7 +18,7 @@ func TestJournalIsBounded(t *testing.T) {
 
 func TestOldDigestsAreForgotten(t *testing.T) {
 	m := newMap()
-	write := func(count uint64) { m.Put([]entry{{name{"k", "x"}, Version{count, "a"}, nil}}, nil) }
+	write := func(count uint64) { m.Put([]entry{{nameOf("k", "x"), Version{count, "a"}, nil}}, nil) }
 	write(1)
 	first := m.Summary().Digest
 	for i := range uint64(maxMoments) {

@@ -3,56 +3,56 @@ package replicated
 import (
 	"iter"
 	"maps"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Map holds the latest entry of each name.
-type Map[N comparable, F Format[N]] struct {
-	format F
-	hash   func(Stamp[N, F]) uint64
+type Map[F Format] struct {
+	hash func(Stamp[F]) uint64
 
-	kinds   map[string]map[string]*content[N, F] // by kind and key; far smaller than a map from names to entries
+	kinds   map[schema.EntityKind]map[string]*content[F] // by kind and key; far smaller than a map from names to entries
 	count   int
 	bytes   int
 	summary Summary
-	journal journal[N]
+	journal journal
 }
 
 // New returns an empty map whose digest is the sum of the hashes of its entries' stamps. All nodes must use the same
 // function, such as [Hash].
-func New[N comparable, F Format[N]](hash func(Stamp[N, F]) uint64) *Map[N, F] {
-	return &Map[N, F]{hash: hash, kinds: map[string]map[string]*content[N, F]{}}
+func New[F Format](hash func(Stamp[F]) uint64) *Map[F] {
+	return &Map[F]{hash: hash, kinds: map[schema.EntityKind]map[string]*content[F]{}}
 }
 
 // Len returns the number of entries, including tombstones.
-func (m *Map[N, F]) Len() int { return m.count }
+func (m *Map[F]) Len() int { return m.count }
 
 // Bytes returns the total size of the keys and the packed bodies.
-func (m *Map[N, F]) Bytes() int { return m.bytes }
+func (m *Map[F]) Bytes() int { return m.bytes }
 
 // Summary returns the digest, and the highest count that the map has ever held.
-func (m *Map[N, F]) Summary() Summary { return m.summary }
+func (m *Map[F]) Summary() Summary { return m.summary }
 
 // Find returns the entry with this name, which may be a tombstone.
-func (m *Map[N, F]) Find(name N) (Stored[N, F], bool) {
-	kind, key := m.format.Split(name)
-	c := m.kinds[kind][key]
+func (m *Map[F]) Find(name schema.EntityName) (Stored[F], bool) {
+	c := m.kinds[name.Kind][name.Name]
 	if c == nil {
-		return Stored[N, F]{}, false
+		return Stored[F]{}, false
 	}
 	return c.named(name), true
 }
 
 // Get returns the entry with this name, or the zero value.
-func (m *Map[N, F]) Get(name N) Stored[N, F] {
+func (m *Map[F]) Get(name schema.EntityName) Stored[F] {
 	e, _ := m.Find(name)
 	return e
 }
 
 // All yields the entries in no particular order.
-func (m *Map[N, F]) All(yield func(N, Stored[N, F]) bool) {
+func (m *Map[F]) All(yield func(schema.EntityName, Stored[F]) bool) {
 	for kind, ofKind := range m.kinds {
 		for key, c := range ofKind {
-			name := m.format.Join(kind, key)
+			name := schema.EntityName{Kind: kind, Name: key}
 			if !yield(name, c.named(name)) {
 				return
 			}
@@ -61,11 +61,11 @@ func (m *Map[N, F]) All(yield func(N, Stored[N, F]) bool) {
 }
 
 // Keys yields the keys of one kind in no particular order.
-func (m *Map[N, F]) Keys(kind string) iter.Seq[string] { return maps.Keys(m.kinds[kind]) }
+func (m *Map[F]) Keys(kind schema.EntityKind) iter.Seq[string] { return maps.Keys(m.kinds[kind]) }
 
 // Fits reports whether the map stays within these bounds if it takes the changes. Changes that make the map no larger
 // always fit, or nobody could shrink a map that merges have filled.
-func (m *Map[N, F]) Fits(changed []Entry[N, F], maxEntries, maxBytes int) bool {
+func (m *Map[F]) Fits(changed []Entry[F], maxEntries, maxBytes int) bool {
 	count, size := m.count, m.bytes
 	for _, e := range changed {
 		size += e.size()
@@ -83,20 +83,19 @@ func (m *Map[N, F]) Fits(changed []Entry[N, F], maxEntries, maxBytes int) bool {
 // another map, pass them through [Map.Later] first.
 //
 // Unless observe is nil, Put calls it for each entry with the entry that it replaces, or with the zero value.
-func (m *Map[N, F]) Put(changed []Entry[N, F], observe func(old, next Stored[N, F])) {
+func (m *Map[F]) Put(changed []Entry[F], observe func(old, next Stored[F])) {
 	m.noteChange(changed)
-	var contents recentContents[N, F]
+	var contents recentContents[F]
 	for _, e := range changed {
 		old, exists := m.Find(e.Name)
 		if exists {
 			m.subtract(old)
 		}
 		next := newStored(e)
-		kind, key := m.format.Split(e.Name)
-		if m.kinds[kind] == nil {
-			m.kinds[kind] = map[string]*content[N, F]{}
+		if m.kinds[e.Name.Kind] == nil {
+			m.kinds[e.Name.Kind] = map[string]*content[F]{}
 		}
-		m.kinds[kind][key] = contents.of(next)
+		m.kinds[e.Name.Kind][e.Name.Name] = contents.of(next)
 		m.add(next)
 		if observe != nil {
 			observe(old, next)
@@ -106,10 +105,10 @@ func (m *Map[N, F]) Put(changed []Entry[N, F], observe func(old, next Stored[N, 
 
 // noteChange adds a change to the journal before it is made. A map with the digest 0 has no entries, and a node with
 // that digest lacks them all, so their names are not needed.
-func (m *Map[N, F]) noteChange(changed []Entry[N, F]) {
-	var names []N
+func (m *Map[F]) noteChange(changed []Entry[F]) {
+	var names []schema.EntityName
 	if m.summary.Digest != 0 {
-		names = make([]N, len(changed))
+		names = make([]schema.EntityName, len(changed))
 		for i, e := range changed {
 			names[i] = e.Name
 		}
@@ -118,15 +117,14 @@ func (m *Map[N, F]) noteChange(changed []Entry[N, F]) {
 }
 
 // Drop removes entries without leaving tombstones. It ignores names that the map does not have.
-func (m *Map[N, F]) Drop(names []N) {
+func (m *Map[F]) Drop(names []schema.EntityName) {
 	// The journal can no longer tell a node with an earlier digest what it lacks. Such a node has to compare
 	// all entries, or it alone would keep an entry whose tombstone is dropped here.
-	m.journal = journal[N]{}
+	m.journal = journal{}
 	m.journal.note(m.summary.Digest, nil)
 	for _, name := range names {
 		if e, exists := m.Find(name); exists {
-			kind, key := m.format.Split(name)
-			delete(m.kinds[kind], key)
+			delete(m.kinds[name.Kind], name.Name)
 			m.subtract(e)
 		}
 	}
@@ -136,7 +134,7 @@ func (m *Map[N, F]) Drop(names []N) {
 }
 
 // add counts an entry in the totals.
-func (m *Map[N, F]) add(e Stored[N, F]) {
+func (m *Map[F]) add(e Stored[F]) {
 	m.count++
 	m.bytes += e.size()
 	m.summary.Digest += m.hash(e.Stamp())
@@ -144,14 +142,14 @@ func (m *Map[N, F]) add(e Stored[N, F]) {
 }
 
 // subtract takes an entry out of the totals.
-func (m *Map[N, F]) subtract(e Stored[N, F]) {
+func (m *Map[F]) subtract(e Stored[F]) {
 	m.count--
 	m.bytes -= e.size()
 	m.summary.Digest -= m.hash(e.Stamp())
 }
 
 // shrink frees the memory of removed entries, which a Go map never gives back by itself.
-func (m *Map[N, F]) shrink() {
+func (m *Map[F]) shrink() {
 	for kind, ofKind := range m.kinds {
 		m.kinds[kind] = maps.Collect(maps.All(ofKind))
 	}

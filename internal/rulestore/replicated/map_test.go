@@ -7,16 +7,16 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"pgregory.net/rapid"
 )
 
-type name struct{ kind, key string }
+type name = schema.EntityName
+
+func nameOf(kind, key string) name { return name{Kind: schema.EntityKind(kind), Name: key} }
 
 // format packs the body "short" into a longer text, so that the tests notice if the two forms are confused.
 type format struct{}
-
-func (format) Split(n name) (kind, key string) { return n.kind, n.key }
-func (format) Join(kind, key string) name      { return name{kind, key} }
 
 func (format) Pack(_ name, body []byte) []byte {
 	if string(body) == "short" {
@@ -30,11 +30,11 @@ func (format) Unpack(_ name, packed []byte) []byte {
 }
 
 type (
-	entry   = Entry[name, format]
-	testMap = Map[name, format]
+	entry   = Entry[format]
+	testMap = Map[format]
 )
 
-func newMap() *testMap { return New(Hash[name, format]) }
+func newMap() *testMap { return New(Hash[format]) }
 
 func merge(m *testMap, entries []entry) {
 	if later := m.Later(slices.Clone(entries)); len(later) > 0 {
@@ -44,7 +44,7 @@ func merge(m *testMap, entries []entry) {
 
 // drawName and drawEntries choose among few values, so that names and versions often collide.
 func drawName(t *rapid.T) name {
-	return name{rapid.SampledFrom([]string{"a", "b"}).Draw(t, "kind"), rapid.SampledFrom([]string{"x", "y", "zz"}).Draw(t, "key")}
+	return nameOf(rapid.SampledFrom([]string{"a", "b"}).Draw(t, "kind"), rapid.SampledFrom([]string{"x", "y", "zz"}).Draw(t, "key"))
 }
 
 func drawEntries(t *rapid.T) []entry {
@@ -84,7 +84,7 @@ func checkEqual(t *rapid.T, m *testMap, want model) {
 	size := 0
 	for n, e := range want {
 		digest += Hash(e.Stamp())
-		size += len(n.key) + len(format{}.Pack(n, e.Body))
+		size += len(n.Name) + len(format{}.Pack(n, e.Body))
 		if m.Get(n).Stamp() != e.Stamp() || m.Summary().Version < e.Version.Count {
 			t.Fatalf("the map has %v and %+v for %v", m.Get(n).Stamp(), m.Summary(), e)
 		}
@@ -123,7 +123,7 @@ func TestLawTheMapFollowsTheModel(t *testing.T) {
 			fits := m.Fits(later, maxEntries, maxBytes)
 			count, size := m.Len(), m.Bytes()
 			observed := maps.Clone(want)
-			m.Put(later, func(old, next Stored[name, format]) {
+			m.Put(later, func(old, next Stored[format]) {
 				if !reflect.DeepEqual(old.Entry, observed[next.Name]) {
 					t.Fatalf("Put says that it replaces %v, want %v", old, observed[next.Name])
 				}
@@ -188,7 +188,7 @@ func TestLawSinceUpdatesEveryEarlierCopy(t *testing.T) {
 }
 
 func TestDropForgetsEarlierDigests(t *testing.T) {
-	m, x := newMap(), name{"a", "x"}
+	m, x := newMap(), nameOf("a", "x")
 	merge(m, []entry{{x, Version{1, "n"}, []byte("plain")}})
 	withEntry := m.Summary().Digest
 	merge(m, []entry{{x, Version{2, "n"}, nil}})
