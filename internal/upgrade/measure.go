@@ -18,7 +18,7 @@ func CheckPacked(name schema.EntityName, body []byte) error {
 	if problem == "" {
 		return nil
 	}
-	return schema.NewError([]schema.Problem{{File: schema.Label(name), Line: 1, Column: 1, Text: problem}})
+	return schema.Refusal(schema.Label(name), "", "%s", problem)
 }
 
 // packedProblem says why version 0.2.0 could not read the packed form of a valid body, or returns "".

@@ -185,12 +185,12 @@ func KnownTiers(names []string) string {
 	return text
 }
 
-// SortedNames returns the names with the tiers first, and each kind sorted by name.
+// SortedNames returns the names in the order of [TiersFirst].
 func SortedNames(names iter.Seq[EntityName]) []EntityName {
-	return slices.SortedFunc(names, func(a, b EntityName) int {
-		if a.Kind != b.Kind {
-			return cmp.Compare(b.Kind, a.Kind)
-		}
-		return cmp.Compare(a.Name, b.Name)
-	})
+	return slices.SortedFunc(names, TiersFirst)
+}
+
+// TiersFirst orders names so that the entities which concern the most clients come first, and each kind by name.
+func TiersFirst(a, b EntityName) int {
+	return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
 }

@@ -67,5 +67,10 @@ func NewError(problems []Problem) *Error {
 	return &Error{Problems: problems[:listed], More: len(problems) - listed}
 }
 
+// Refusal returns an *[Error] with a single problem that has no place in a text. The field may be empty.
+func Refusal(file, field, format string, args ...any) error {
+	return &Error{Problems: []Problem{{File: file, Line: 1, Column: 1, Field: field, Text: fmt.Sprintf(format, args...)}}}
+}
+
 // ClipName shortens an overlong name of a tier or rule for an error.
 func ClipName(name string) string { return phrase.Clip(name, maxNameBytes) }

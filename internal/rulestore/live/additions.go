@@ -7,7 +7,9 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // maxUncertainRules bounds the search for the rules that an operator has deleted, which takes exponential time.
@@ -138,11 +140,7 @@ func splitTier(body []byte) []tierRule {
 
 // joinTier is the inverse of splitTier.
 func joinTier(list []tierRule) []byte {
-	texts := make([][]byte, len(list))
-	for i, r := range list {
-		texts[i] = r.text
-	}
-	return slices.Concat([]byte(`{"rules":[`), bytes.Join(texts, []byte(",")), []byte(`]}`))
+	return schema.JoinTier(each.Map(list, func(r tierRule) []byte { return r.text })...)
 }
 
 // withoutRules returns the rules of list whose names are not among others.

@@ -16,9 +16,7 @@ func (r *Rules) Read(dir string) error {
 	if err != nil {
 		return err
 	}
-	_, warnings, err = r.merge(entries)
-	warn(r.cfg.Logger, warnings)
-	if err != nil {
+	if err := r.mergeAndWarn(entries); err != nil {
 		return fmt.Errorf("%s: %w", FileIn(dir).Path(), err)
 	}
 	if !r.store.Empty() {

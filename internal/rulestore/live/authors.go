@@ -15,22 +15,3 @@ func (s *Store) setAuthor(author string) {
 	defer s.mu.Unlock()
 	s.history.author = author
 }
-
-// authorOf returns the author of a change that is being made now. Changes of other nodes may arrive at the same time.
-func (h *historian) authorOf(v Version) string {
-	if v.Node != h.node {
-		return ""
-	}
-	return h.author
-}
-
-// sourceOf returns what has made a change that has no author, or "" if this node cannot tell.
-func (h *historian) sourceOf(v Version, hasFileRecords bool) string {
-	switch {
-	case v.Node != h.node:
-		return ""
-	case hasFileRecords:
-		return "the rule file"
-	}
-	return "a program"
-}

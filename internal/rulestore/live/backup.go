@@ -2,16 +2,14 @@ package live
 
 import (
 	"bytes"
-	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Backup calls visit with everything that another cluster needs in order to apply the same limits: all entities, and
@@ -45,11 +43,6 @@ func (s *Store) withActiveCounterRecords() (*rules.Set, map[rules.EntityName][]b
 	return s.Rules(), records
 }
 
-func isCounterRecord(name rules.EntityName) bool {
-	kind, ok := strings.CutPrefix(string(name.Kind), counterPrefix)
-	return ok && hasCounters(rules.EntityKind(kind))
-}
-
 // CheckRestore returns the rules that [Rules.Restore] would lead to, and changes nothing. The error is a
 // *[rules.Error], ErrFull or ErrNoRules.
 func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (*rules.Set, error) {
@@ -61,8 +54,7 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 	defer s.mu.Unlock()
 	for name := range saved {
 		if !isRules(name) && !isCounterRecord(name) && !isRaise(name) {
-			text := fmt.Sprintf("has an item of the kind %.32q, which this version does not know", name.Kind)
-			return nil, &rules.Error{Problems: []rules.Problem{{File: "backup", Line: 1, Column: 1, Text: text}}}
+			return nil, schema.Refusal("backup", "", "has an item of the kind %.32q, which this version does not know", name.Kind)
 		}
 	}
 	changes := s.restoredEntities(saved, now)
@@ -78,13 +70,21 @@ func (r *Rules) CheckRestore(saved map[rules.EntityName][]byte, now time.Time) (
 
 // Restore writes those results of [Rules.Backup] that differ from the active rules, and deletes nothing. It leaves
 // out list entries that have expired, or that would shorten an active block. Call [Rules.CheckRestore] first.
-func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) ([]diff.Change, error) {
+func (r *Rules) Restore(saved map[rules.EntityName][]byte, now time.Time) (made []diff.Change, err error) {
 	s := r.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	made, err := s.restore(s.restoredEntities(saved, now))
-	if err != nil {
-		return nil, err
+	changes := s.restoredEntities(saved, now)
+	if len(changes) > 0 {
+		before := s.Rules()
+		written, set, err := s.prepareRestore(changes)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.commitWrite(written, set); err != nil {
+			return nil, err
+		}
+		made = append(changesBetween(before, s.Rules()), addedRaises(changes)...)
 	}
 	// The change of the entities may itself have written counter records, so these come second.
 	_, err = s.change(s.restoredCounterRecords(saved, now))
@@ -98,22 +98,6 @@ func (s *Store) prepareRestore(changes map[rules.EntityName][]byte) ([]Entry, *r
 		return nil, nil, err
 	}
 	return s.prepareEntries(changes, set)
-}
-
-// restore writes entities from a backup, and returns what has changed. s.mu is held.
-func (s *Store) restore(changes map[rules.EntityName][]byte) ([]diff.Change, error) {
-	if len(changes) == 0 {
-		return nil, nil
-	}
-	before := s.Rules()
-	written, set, err := s.prepareRestore(changes)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.commitWrite(written, set); err != nil {
-		return nil, err
-	}
-	return append(changesBetween(before, s.Rules()), addedRaises(changes)...), nil
 }
 
 // Differences returns the sorted names of the entities that [Rules.Restore] would add, and of those that it would replace.
@@ -130,14 +114,9 @@ func (r *Rules) Differences(saved map[rules.EntityName][]byte, now time.Time) (a
 			replaced = append(replaced, name)
 		}
 	}
-	slices.SortFunc(added, tiersFirst)
-	slices.SortFunc(replaced, tiersFirst)
+	slices.SortFunc(added, schema.TiersFirst)
+	slices.SortFunc(replaced, schema.TiersFirst)
 	return added, replaced
-}
-
-// tiersFirst orders names so that the entities which concern the most clients come first.
-func tiersFirst(a, b rules.EntityName) int {
-	return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
 }
 
 // wouldRestore reports whether a restore writes a saved item as an entity. s.mu is held.
@@ -154,7 +133,7 @@ func (s *Store) restoredEntities(saved map[rules.EntityName][]byte, now time.Tim
 	changes := map[rules.EntityName][]byte{}
 	for name, body := range saved {
 		if s.wouldRestore(name, body, now) {
-			s.addPut(changes, name, body)
+			s.addPut(changes, name, body, false)
 		}
 	}
 	return changes

@@ -2,12 +2,12 @@ package live
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // maxExamples is how many addresses a preview names for each of its counts.
@@ -138,8 +138,7 @@ func (b *blockBatch) remove(ip string) error {
 	case b.change.Reason != "" || len(bans) == 0:
 		return nil
 	case len(bans) > 1:
-		text := fmt.Sprintf("is needed, because %s has several bans, such as %q and %q; say which one to end", ip, bans[0].Reason, bans[1].Reason)
-		return &rules.Error{Problems: []rules.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "reason", Text: text}}}
+		return schema.Refusal(string(name.Kind), "reason", "is needed, because %s has several bans, such as %q and %q; say which one to end", ip, bans[0].Reason, bans[1].Reason)
 	default:
 		bans = nil
 	}

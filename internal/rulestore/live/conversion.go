@@ -39,6 +39,13 @@ func (r *Rules) merge(entries []Entry) (changed int, warnings []string, err erro
 	return r.mergeConversion(entries)
 }
 
+// mergeAndWarn is merge, but logs the warnings.
+func (r *Rules) mergeAndWarn(entries []Entry) error {
+	_, warnings, err := r.merge(entries)
+	warn(r.cfg.Logger, warnings)
+	return err
+}
+
 // mergeConversion merges entries that have the conversion record, and gives the configured rules the same names.
 // r.spelling is held.
 func (r *Rules) mergeConversion(entries []Entry) (changed int, warnings []string, err error) {

@@ -34,18 +34,6 @@ type deletedCustomers struct {
 	replaced bool // a horizon may replace some of them
 }
 
-func (d *deletedCustomers) add(e Entry) {
-	if isDeletedCustomer(e) {
-		d.count++
-	}
-}
-
-func (d *deletedCustomers) remove(e Entry) {
-	if isDeletedCustomer(e) {
-		d.count--
-	}
-}
-
 // noteCustomerFingerprints keeps s.customerFingerprints and s.deleted.covered up to date. s.mu is held.
 func (s *Store) noteCustomerFingerprints(changed []Entry) {
 	hasNewBatch := s.customerFingerprints.update(changed)

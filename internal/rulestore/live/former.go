@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -38,9 +39,6 @@ func (r *Rules) KeepNames(seed uint64, until time.Time) error {
 }
 
 // FormerKeys returns the naming keys that are still needed at now, apart from the current one.
-func (s *Store) FormerKeys(current [16]byte, now time.Time) (keys [][16]byte) {
-	for _, former := range s.Naming(current, now).Former {
-		keys = append(keys, former.Key)
-	}
-	return keys
+func (s *Store) FormerKeys(current [16]byte, now time.Time) [][16]byte {
+	return each.Map(s.Naming(current, now).Former, func(f FormerKey) [16]byte { return f.Key })
 }

@@ -3,7 +3,6 @@ package live
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -45,20 +44,20 @@ func mayBeRenamed(changes map[rules.EntityName][]byte, next *rules.Set) (names [
 	return names
 }
 
-func hasCounters(kind rules.EntityKind) bool {
-	return kind == rules.TierEntity || kind == rules.ClientEntity
+func isCounterRecord(name rules.EntityName) bool {
+	return name.Kind == counterPrefix+rules.TierEntity || name.Kind == counterPrefix+rules.ClientEntity
 }
 
 // withCounterRecords returns set with the counter records among the entries. s.mu is held.
 func (s *Store) withCounterRecords(set *rules.Set, entries []Entry, now time.Time) *rules.Set {
 	changes := map[rules.EntityName][]renames.Former{}
 	for _, e := range entries {
-		kind, isRecord := strings.CutPrefix(string(e.Name.Kind), counterPrefix)
-		if !isRecord || !hasCounters(rules.EntityKind(kind)) {
+		if !isCounterRecord(e.Name) {
 			continue
 		}
 		list := unexpired(e.Body, now)
-		changes[rules.EntityName{Kind: rules.EntityKind(kind), Name: e.Name.Name}] = list
+		about, _ := entityOf(e.Name)
+		changes[about] = list
 		if len(list) == 0 {
 			delete(s.counterExpiry, e.Name)
 			continue

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/customer/hiding"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -36,7 +37,7 @@ func asWritten(key string) string { return key }
 func drawKeyChange(t *rapid.T) keyChange {
 	keys := rapid.SampledFrom([]string{"sk_a", "sk_b&%", "sk_" + strings.Repeat("long", 127)})
 	key := keys.Draw(t, "key")
-	kind := rapid.SampledFrom(listKinds).Draw(t, "list")
+	kind := rapid.SampledFrom(lists.Kinds).Draw(t, "list")
 	inHours := func(hours int) time.Time { return time.Date(2100, 1, 1, hours, 0, 0, 0, time.UTC) }
 	until := rapid.SampledFrom([]time.Time{{}, inHours(1), inHours(2)}).Draw(t, "until")
 	tierName := rapid.SampledFrom([]string{"free", "pro"}).Draw(t, "tier")

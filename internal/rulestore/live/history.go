@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 )
@@ -63,7 +64,12 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 		}
 		item := comparison{from: from, to: to, now: now, isCleanUp: strings.HasPrefix(v.Node, expiryAuthor)}.describe(changes)
 		item.Version, item.Node = v.Count, v.Node
-		item.By, item.Source = h.authorOf(v), h.sourceOf(v, hasFileRecords[v])
+		if v.Node == h.node { // changes of other nodes may arrive at the same time
+			item.By, item.Source = h.author, "a program"
+			if hasFileRecords[v] {
+				item.Source = "the rule file"
+			}
+		}
 		h.log.Add(item)
 	}
 }
@@ -71,7 +77,7 @@ func (h *historian) note(changed []Entry, from, to *rules.Set) {
 // firstChanges returns the changes of the named entities, but at most one more than an item has lines. It begins with
 // tiers, which concern most clients.
 func firstChanges(names []rules.EntityName, from, to *rules.Set) (changes []diff.Change) {
-	slices.SortFunc(names, tiersFirst)
+	slices.SortFunc(names, schema.TiersFirst)
 	reported := map[rules.EntityKind]bool{} // a table sorts before the other entries of its list
 	for _, name := range names {
 		switch {

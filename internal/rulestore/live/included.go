@@ -1,6 +1,10 @@
 package live
 
-import "github.com/ringlimit/ringlimit/membership"
+import (
+	"maps"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
 
 // Two nodes that take changes in a different order, or in different batches, pass through different
 // digests. So a member may not know the digest of a node that asks it for rules, although the node
@@ -55,11 +59,7 @@ func (s *Store) notePulled(member membership.NodeID, digest uint64) {
 func (s *Store) forgetAbsent(present map[membership.NodeID]bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for member := range s.included {
-		if !present[member] {
-			delete(s.included, member)
-		}
-	}
+	maps.DeleteFunc(s.included, func(id membership.NodeID, _ memberDigests) bool { return !present[id] })
 }
 
 // includesAll reports whether the store has all that the other members have announced.

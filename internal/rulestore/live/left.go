@@ -58,11 +58,9 @@ func (r *Rules) adoptFile(path string) error {
 		return err
 	}
 	entries, err := replicated.Decode[entryFormat](content)
-	if err != nil {
-		return errors.Join(err, os.Rename(path, path+".damaged"))
+	if err == nil {
+		err = r.mergeAndWarn(entries)
 	}
-	_, warnings, err := r.merge(entries)
-	warn(r.cfg.Logger, warnings)
 	if err != nil {
 		return errors.Join(err, os.Rename(path, path+".damaged"))
 	}

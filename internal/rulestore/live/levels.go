@@ -2,9 +2,9 @@ package live
 
 import (
 	"bytes"
-	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/membership/level"
 )
@@ -37,8 +37,7 @@ func (s *Store) checkSupported(changes map[rules.EntityName][]byte) error {
 		}
 		for name, body := range changes {
 			if bytes.Contains(body, []byte(`"`+field+`":`)) {
-				text := fmt.Sprintf("is not supported by node %s, which runs an older version; upgrade that node first", lowest.Name())
-				return &rules.Error{Problems: []rules.Problem{{File: name.String(), Line: 1, Column: 1, Field: field, Text: text}}}
+				return schema.Refusal(name.String(), field, "is not supported by node %s, which runs an older version; upgrade that node first", lowest.Name())
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package live
 import (
 	"bytes"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
@@ -36,7 +37,7 @@ func (s *Store) isLiftedRow(c *configured, name rules.EntityName) bool {
 // to be applied as a whole. s.mu is held.
 func (s *Store) convertedLists(c, was *configured) map[rules.EntityKind]bool {
 	converted := map[rules.EntityKind]bool{}
-	for _, kind := range listKinds {
+	for _, kind := range lists.Kinds {
 		changesForm := (s.tables[kind] == nil) != (c.said(tableOf(kind)) == nil)
 		converted[kind] = changesForm && was != nil && was.set.Lists().Table(kind).Text() != c.set.Lists().Table(kind).Text()
 	}

@@ -45,9 +45,7 @@ func (r *Rules) repairLists(now time.Time) {
 
 // mergeOwn merges entries that this node has derived from its store.
 func (r *Rules) mergeOwn(entries []Entry) {
-	_, warnings, err := r.store.Merge(entries)
-	warn(r.cfg.Logger, warnings)
-	if err != nil {
+	if err := r.mergeAndWarn(entries); err != nil {
 		r.cfg.Logger.Warn("cannot remove ended entries, or update the entries of blocked and exempt", "error", err)
 	}
 }

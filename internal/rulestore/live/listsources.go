@@ -152,22 +152,20 @@ func (s *Store) sourcesOf(name rules.EntityName) (src listSources) {
 	return src
 }
 
-// HasCommand reports whether a command has written an entry of blocked or exempt.
-func (s *Store) HasCommand(name rules.EntityName) bool {
+// EntryToDelete returns which of two names of a list entry a deletion is meant for. A command may have listed a key in
+// plain text, and the rule file its hash, which is the stored name.
+func (s *Store) EntryToDelete(plain, stored rules.EntityName, p Precondition) rules.EntityName {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.sourcesOf(name).command != nil
+	isRetry := !p.NamesVersion() && s.isCommandDeleted(plain)
+	if (isRetry || s.sourcesOf(plain).command != nil) && s.sourcesOf(stored).command == nil {
+		return plain
+	}
+	return stored
 }
 
-// IsCommandDeleted reports whether the latest change of a list entry was the deletion of a command's entry. Another
-// deletion is then likely to be a retry, which must not lift the rule file's entry.
-func (s *Store) IsCommandDeleted(name rules.EntityName) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.isCommandDeleted(name)
-}
-
-// isCommandDeleted is IsCommandDeleted. s.mu is held.
+// isCommandDeleted reports whether the latest change of a list entry was the deletion of a command's entry. Another
+// deletion is then likely to be a retry, which must not lift the rule file's entry. s.mu is held.
 func (s *Store) isCommandDeleted(name rules.EntityName) bool {
 	version := s.writeOf(name)
 	if !name.Kind.IsList() || isDerived(version) || version.Count <= s.writeOf(fileRecord(name)).Count {
@@ -234,13 +232,13 @@ func (s *Store) addCommand(changes map[rules.EntityName][]byte, name rules.Entit
 	}
 }
 
-// addPut adds the changes by which a command copies an entity of any kind, as from a backup. s.mu is held.
-func (s *Store) addPut(changes map[rules.EntityName][]byte, name rules.EntityName, body []byte) {
+// addPut adds the changes by which a command writes an entity of any kind; see withCommand. s.mu is held.
+func (s *Store) addPut(changes map[rules.EntityName][]byte, name rules.EntityName, body []byte, isManual bool) {
 	if !name.Kind.IsList() {
 		changes[name] = body
 		return
 	}
-	s.addCommand(changes, name, s.withCommand(name, body, false))
+	s.addCommand(changes, name, s.withCommand(name, body, isManual))
 }
 
 // deletionOf returns the changes by which a command deletes an existing entity of any kind. In a list, it deletes

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
@@ -55,7 +56,7 @@ func TestLawListSourcesAreIndependent(t *testing.T) {
 				rt.Fatal(err)
 			}
 		}
-		kind := rapid.SampledFrom(listKinds).Draw(rt, "kind")
+		kind := rapid.SampledFrom(lists.Kinds).Draw(rt, "kind")
 		name, _ := endingIn("c", 1).Entity(kind)
 		var command, inFile, activeInFile int // hours
 		c := listFile(kind, nil, rapid.Bool().Draw(rt, "table"))

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A long list from the rule file is stored as one table, so replacing the list leaves no tombstones, and an old
@@ -15,8 +17,6 @@ import (
 //
 // An entry that has a file record of its own hides the row with the same name.
 const tableName = "(table)"
-
-var listKinds = []rules.EntityKind{rules.BlockedEntity, rules.ExemptEntity}
 
 func tableOf(kind rules.EntityKind) rules.EntityName {
 	return rules.EntityName{Kind: kind, Name: tableName}
@@ -42,7 +42,7 @@ func withSeparateRows(set *rules.Set, kind rules.EntityKind) *rules.Set {
 
 // withStorableTables returns set with separate entries in place of a table that is too large for one record.
 func withStorableTables(set *rules.Set) *rules.Set {
-	for _, kind := range listKinds {
+	for _, kind := range lists.Kinds {
 		if len(set.Lists().Table(kind).Text()) > MaxBody {
 			set = withSeparateRows(set, kind)
 		}
@@ -53,7 +53,7 @@ func withStorableTables(set *rules.Set) *rules.Set {
 // tableTexts returns the body of the file record for each table of set.
 func tableTexts(set *rules.Set) map[rules.EntityName][]byte {
 	texts := map[rules.EntityName][]byte{}
-	for _, kind := range listKinds {
+	for _, kind := range lists.Kinds {
 		if table := set.Lists().Table(kind); table != nil {
 			texts[tableOf(kind)] = []byte(table.Text())
 		}
@@ -112,14 +112,13 @@ func tableWarnings(entries []Entry) (warnings []string) {
 // checkListSizes refuses changes after which a table and the separate entries of its list, which next has, would be
 // too many together. s.mu is held.
 func (s *Store) checkListSizes(next *rules.Set, changes map[rules.EntityName][]byte) error {
-	for _, kind := range listKinds {
+	for _, kind := range lists.Kinds {
 		rows := s.Rules().Lists().Table(kind).Len()
 		if text, changed := changes[fileRecord(tableOf(kind))]; changed {
 			rows = bytes.Count(text, []byte("\n")) + min(len(text), 1)
 		}
 		if n := rows + next.Lists().Len(kind); n > max(rules.MaxListEntries, s.Rules().Lists().Len(kind)) {
-			text := fmt.Sprintf("would have %d entries; at most %d are allowed", n, rules.MaxListEntries)
-			return &rules.Error{Problems: []rules.Problem{{File: string(kind), Line: 1, Column: 1, Field: string(kind), Text: text}}}
+			return schema.Refusal(string(kind), string(kind), "would have %d entries; at most %d are allowed", n, rules.MaxListEntries)
 		}
 	}
 	return nil
@@ -176,7 +175,7 @@ func changesBetween(from, to *rules.Set) []diff.Change {
 	}
 	changes := diff.Sets(withoutTables(from), withoutTables(to))
 	changes = slices.DeleteFunc(changes, func(c diff.Change) bool { return isLong(c.Entity.Kind) })
-	for _, kind := range listKinds {
+	for _, kind := range lists.Kinds {
 		if isLong(kind) {
 			changes = append(changes, longListChanges(kind, from, to)...)
 		}

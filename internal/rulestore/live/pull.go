@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sort"
 	"sync"
@@ -152,11 +153,7 @@ func (p *puller) differing(members []membership.Member) (differ []membership.Mem
 		}
 	}
 	p.store.forgetAbsent(present)
-	for id, s := range p.peers {
-		if !present[id] && !s.busy {
-			delete(p.peers, id)
-		}
-	}
+	maps.DeleteFunc(p.peers, func(id membership.NodeID, s *source) bool { return !present[id] && !s.busy })
 	sort.SliceStable(differ, func(i, j int) bool { return p.source(differ[i].ID).retry.Compare(p.source(differ[j].ID).retry) < 0 })
 	return differ
 }

@@ -2,10 +2,10 @@ package live
 
 import (
 	"maps"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/advice/diff"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // PutAll replaces several entities in one write, and returns what has changed. Each body is a whole entity, and a ban
@@ -33,12 +33,8 @@ func (r *Rules) PutAll(bodies map[rules.EntityName][]byte, dryRun bool) ([]diff.
 // parseAll returns the canonical form of each body, or the error of the first invalid one.
 func parseAll(bodies map[rules.EntityName][]byte) (canonical map[rules.EntityName][]byte, err error) {
 	canonical = make(map[rules.EntityName][]byte, len(bodies))
-	for _, name := range slices.SortedFunc(maps.Keys(bodies), tiersFirst) {
-		if name.Kind == rules.TierEntity {
-			canonical[name], err = rules.ParseTierBody(name.Name, bodies[name], nil)
-		} else {
-			canonical[name], err = parse(name, bodies[name])
-		}
+	for _, name := range schema.SortedNames(maps.Keys(bodies)) {
+		canonical[name], err = parse(name, bodies[name])
 		if err != nil {
 			return nil, err
 		}

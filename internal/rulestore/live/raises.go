@@ -1,10 +1,10 @@
 package live
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // A raise is a record, so the configured rules never change it. Its tombstone is dropped like that of a block; see
@@ -94,8 +94,7 @@ func (s *Store) checkRaises(changes map[rules.EntityName][]byte, now time.Time) 
 		return nil
 	}
 	if total := s.Rules().Raises().Ends().Remaining(now).Count + added; total > rules.MaxRaises {
-		text := fmt.Sprintf("there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
-		return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Text: text}}}
+		return schema.Refusal(string(rules.RaiseEntity), "", "there would be %d raises; at most %d are allowed, so end some, or move those customers to a tier", total, rules.MaxRaises)
 	}
 	return nil
 }

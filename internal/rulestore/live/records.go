@@ -84,7 +84,7 @@ func (s *Store) Clusters() []string {
 
 // clusters is Clusters. s.mu is held.
 func (s *Store) clusters() (ids []string) {
-	for id := range s.clusterIDs {
+	for id := range s.entries.Keys(clusterRecord) {
 		if s.entries.Get(clusterOf(id)).Body != nil {
 			ids = append(ids, id)
 		}

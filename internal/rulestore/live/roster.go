@@ -1,7 +1,6 @@
 package live
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -86,17 +85,10 @@ func (ro *roster) hasOthers(now time.Time) bool {
 	return len(ro.present) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(ro.away)), now.Before)
 }
 
-// recordMembers adds a record for each node that this one meets, until ctx ends.
-func (r *Rules) recordMembers(ctx context.Context) {
-	for {
-		select {
-		case <-r.roster.changed:
-			if others := r.roster.names(); len(others) > 0 && r.begun.Load() {
-				r.recordNodes(append(others, membership.NodeID(r.cfg.Node)))
-			}
-		case <-ctx.Done():
-			return
-		}
+// recordMembers adds a record for each node that this one has met.
+func (r *Rules) recordMembers() {
+	if others := r.roster.names(); len(others) > 0 && r.begun.Load() {
+		r.recordNodes(append(others, membership.NodeID(r.cfg.Node)))
 	}
 }
 
@@ -110,9 +102,7 @@ func (r *Rules) recordNodes(names []membership.NodeID) {
 	for _, name := range names[:min(len(names), room)] {
 		records = append(records, initialEntry(rules.EntityName{Kind: nodeRecord, Name: string(name)}, asJSON(true)))
 	}
-	_, warnings, err := r.store.Merge(records)
-	warn(r.cfg.Logger, warnings)
-	if err != nil {
+	if err := r.mergeAndWarn(records); err != nil {
 		r.cfg.Logger.Warn("cannot record the names of the members", "error", err)
 	}
 }

@@ -258,11 +258,11 @@ func (r *Rules) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	running.Go(func() { r.puller.run(ctx) })
 	running.Go(func() { r.beginLate(ctx) })
-	running.Go(func() { r.announce(ctx) })
-	running.Go(func() { r.prepare(ctx) })
+	running.Go(func() { onSignal(ctx, r.store.Changed(), r.announce) })
+	running.Go(func() { onSignal(ctx, r.changed, func() { r.cfg.Prepare(r.Set()) }) })
 	running.Go(func() { r.follow(ctx) })
 	running.Go(func() { r.expire(ctx) })
-	running.Go(func() { r.recordMembers(ctx) })
+	running.Go(func() { onSignal(ctx, r.roster.changed, r.recordMembers) })
 	running.Wait()
 }
 
@@ -380,23 +380,17 @@ func (r *Rules) applyIfDue(self membership.Member) {
 
 // announce tells the others of changed rules. Nothing else does, so that the latest is
 // announced last; and what takes longer is done beside it.
-func (r *Rules) announce(ctx context.Context) {
-	for {
-		select {
-		case <-r.store.Changed():
-			timing.Signal(r.changed)
-			r.cfg.Announce(r.Summary())
-		case <-ctx.Done():
-			return
-		}
-	}
+func (r *Rules) announce() {
+	timing.Signal(r.changed)
+	r.cfg.Announce(r.Summary())
 }
 
-func (r *Rules) prepare(ctx context.Context) {
+// onSignal calls do each time that the channel receives, until ctx ends.
+func onSignal(ctx context.Context, signal <-chan struct{}, do func()) {
 	for {
 		select {
-		case <-r.changed:
-			r.cfg.Prepare(r.Set())
+		case <-signal:
+			do()
 		case <-ctx.Done():
 			return
 		}

@@ -49,10 +49,9 @@ type Store struct {
 
 	leastCount uint64 // of the next write; see orderByClock
 
-	records    uint64          // digest of the file records
-	clusterIDs map[string]bool // names of the cluster records, deleted ones included
-	unapplied  unapplied
-	included   map[membership.NodeID]memberDigests
+	records   uint64 // digest of the file records
+	unapplied unapplied
+	included  map[membership.NodeID]memberDigests
 
 	counterExpiry map[rules.EntityName]time.Time // when the first former counter of each counter record expires
 
@@ -73,7 +72,7 @@ type Store struct {
 // NewStore makes an empty store for the node of this name.
 func NewStore(node string) *Store {
 	s := &Store{node: node, changed: make(chan struct{}, 1), room: room{MaxEntries, MaxBytes}, entries: replicated.New(digestPart)}
-	s.clusterIDs, s.included = map[string]bool{}, map[membership.NodeID]memberDigests{}
+	s.included = map[membership.NodeID]memberDigests{}
 	s.history.log = history.NewLog(false)
 	s.hiding = hiding.NewPolicy(false)
 	s.newFields = schema.NewFields
@@ -150,7 +149,9 @@ func (s *Store) noteEntry(old, next stored) {
 	} else if isRules(next.Name) || isTable(about) {
 		s.held++
 	}
-	s.deleted.add(next.Entry)
+	if isDeletedCustomer(next.Entry) {
+		s.deleted.count++
+	}
 	if next.Name.Kind == publicRecord {
 		s.hiding.MarkPublic(next.Name.Name)
 	}
@@ -160,14 +161,13 @@ func (s *Store) noteEntry(old, next stored) {
 	if next.Name == regionRecord() {
 		s.regionHistory.Store(new(next.Body))
 	}
-	if next.Name.Kind == clusterRecord {
-		s.clusterIDs[next.Name.Name] = true
-	}
 }
 
 // noteRemoval takes an entry that is replaced or dropped out of the store's totals. s.mu is held.
 func (s *Store) noteRemoval(e stored) {
-	s.deleted.remove(e.Entry)
+	if isDeletedCustomer(e.Entry) {
+		s.deleted.count--
+	}
 	if _, isFileRecord := recorded(e.Name); isFileRecord {
 		s.records -= digestPart(e.Stamp())
 	}

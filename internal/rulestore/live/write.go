@@ -52,11 +52,7 @@ func (s *Store) putWhole(name rules.EntityName, body []byte, dryRun bool) (Entry
 		return Entry{}, err
 	}
 	changes := map[rules.EntityName][]byte{}
-	if name.Kind.IsList() {
-		s.addCommand(changes, name, s.withCommand(name, canonical, true))
-	} else {
-		changes[name] = canonical
-	}
+	s.addPut(changes, name, canonical, true)
 	return s.writeEntity(name, changes, dryRun)
 }
 
@@ -87,9 +83,11 @@ func (s *Store) writeChecked(name rules.EntityName, changes map[rules.EntityName
 	return Entry{Name: name, Version: Version{Count: s.nextCount(), Node: s.node}, Body: body}, nil
 }
 
-// parse reads the body of an entity that is not a tier.
+// parse returns the canonical form of a whole entity.
 func parse(name rules.EntityName, body []byte) ([]byte, error) {
 	switch name.Kind {
+	case rules.TierEntity:
+		return schema.CanonicalTier(name.Name, body, nil)
 	case rules.ClientEntity, rules.AccountEntity, rules.DomainEntity, rules.BlockedEntity, rules.ExemptEntity:
 		return schema.CanonicalBody(name, body)
 	case rules.RegionsEntity:
@@ -100,7 +98,7 @@ func parse(name rules.EntityName, body []byte) ([]byte, error) {
 
 // Delete deletes an entity, and returns what was there and the tombstone. If a list still has
 // the entry from the rule file, it returns that entry in place of the tombstone. Deleting that one
-// next takes its entity tag; see [Store.IsCommandDeleted]. The bans of published lists stay. The error is ErrNotFound,
+// next takes its entity tag; see isCommandDeleted. The bans of published lists stay. The error is ErrNotFound,
 // ErrPrecondition, ErrInUse or that of the file; then nothing has changed.
 func (s *Store) Delete(name rules.EntityName, p Precondition) (was, is Entry, err error) {
 	s.mu.Lock()

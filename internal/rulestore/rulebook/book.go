@@ -33,47 +33,32 @@ type Config struct {
 
 // Book reads and changes the rules of one node. It is safe for concurrent use.
 type Book struct {
-	rules   *live.Rules
-	options Options
-	life    *lifecycle.Lifecycle
-	clock   *algorithm.Clock
-	metrics Metrics
-	logger  *slog.Logger
+	cfg Config
 
-	configuring sync.Mutex // guards configured, and is held to change the key of options.Namer
+	configuring sync.Mutex // guards configured, and is held to change the key of cfg.Options.Namer
 	configured  *rules.Set // the latest configured rules that passed the node's checks, with secret keys not yet hashed
 }
 
 // New returns a Book for cfg.Rules.
-func New(cfg Config) *Book {
-	return &Book{
-		rules:      cfg.Rules,
-		options:    cfg.Options,
-		life:       cfg.Life,
-		clock:      cfg.Clock,
-		metrics:    cfg.Metrics,
-		logger:     cfg.Logger,
-		configured: cfg.Configured,
-	}
-}
+func New(cfg Config) *Book { return &Book{cfg: cfg, configured: cfg.Configured} }
 
-func (b *Book) now() time.Time { return time.Unix(0, b.clock.Now()) }
+func (b *Book) now() time.Time { return time.Unix(0, b.cfg.Clock.Now()) }
 
 // Rules returns the rules that this node enforces. The Set is immutable; a rule change creates a new
 // Set.
 //
 // During a deploy, the Set also has the tiers and rules that Config.Rules adds to the cluster's rules.
 // The methods that return rules as JSON or change them see only the cluster's rules.
-func (b *Book) Rules() *rules.Set { return b.rules.Set() }
+func (b *Book) Rules() *rules.Set { return b.cfg.Rules.Set() }
 
 // SharedRules returns the cluster's rules, without what this node adds to them during a deploy.
-func (b *Book) SharedRules() *rules.Set { return b.rules.Shared() }
+func (b *Book) SharedRules() *rules.Set { return b.cfg.Rules.Shared() }
 
 // CountedAttributes implements backend.Local.
 func (b *Book) CountedAttributes() map[string]string { return b.Rules().CountedAttributes() }
 
 // RulesETag is an entity tag of all that LimitsJSON has, quotes included.
-func (b *Book) RulesETag() string { return b.rules.ETag() }
+func (b *Book) RulesETag() string { return b.cfg.Rules.ETag() }
 
 // LimitsJSON is the cluster's rules, as GET /v1/limits shows them.
-func (b *Book) LimitsJSON() []byte { return b.rules.Shared().LimitsJSON() }
+func (b *Book) LimitsJSON() []byte { return b.cfg.Rules.Shared().LimitsJSON() }

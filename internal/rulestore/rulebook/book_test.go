@@ -178,7 +178,7 @@ func TestDryRunChangesAndCountsNothing(t *testing.T) {
 func TestStoppedNodeRefusesChanges(t *testing.T) {
 	withBook(t, freeTier, Options{}, func(t *testing.T, f *fixture) {
 		before := f.RulesETag()
-		f.life.Stop(t.Context())
+		f.cfg.Life.Stop(t.Context())
 		errs := map[string]error{}
 		for name, body := range oneOfEachKind {
 			_, errs["put "+name.String()] = f.PutEntity(name, []byte(body), live.Precondition{})

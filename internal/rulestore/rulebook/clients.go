@@ -40,7 +40,7 @@ func (b *Book) writeClient(key string, name rules.EntityName, p live.Preconditio
 func (b *Book) entriesOfClient(key string) (names []rules.EntityName) {
 	for _, spelling := range append(b.Rules().Keys().Aliases(key), key) {
 		name := rules.EntityName{Kind: rules.ClientEntity, Name: spelling}
-		if _, _, exists := b.rules.Entity(name); exists {
+		if _, _, exists := b.cfg.Rules.Entity(name); exists {
 			names = append(names, name)
 		}
 	}

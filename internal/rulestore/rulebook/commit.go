@@ -16,11 +16,11 @@ type Written struct {
 }
 
 // ConfirmRules waits until the other members have stored the rules of this node.
-func (b *Book) ConfirmRules() live.Confirmation { return b.rules.Confirm() }
+func (b *Book) ConfirmRules() live.Confirmation { return b.cfg.Rules.Confirm() }
 
 // CommitRules makes a change on this node, and waits for the other members.
 func (b *Book) CommitRules(abandoned <-chan struct{}, change func() error) (live.Confirmation, error) {
-	c, err := b.rules.Commit(abandoned, b.unlessStopped(change))
+	c, err := b.cfg.Rules.Commit(abandoned, b.unlessStopped(change))
 	b.warnUnlessStored(c)
 	return c, err
 }
@@ -28,7 +28,7 @@ func (b *Book) CommitRules(abandoned <-chan struct{}, change func() error) (live
 // unlessStopped returns a change that fails if the node has stopped.
 func (b *Book) unlessStopped(change func() error) func() error {
 	return func() error {
-		if b.life.State().Stopped() {
+		if b.cfg.Life.State().Stopped() {
 			return forward.ErrLeft
 		}
 		return change()
@@ -38,9 +38,9 @@ func (b *Book) unlessStopped(change func() error) func() error {
 func (b *Book) warnUnlessStored(c live.Confirmation) {
 	switch {
 	case c.Unconfirmed:
-		b.logger.Warn("no other node has stored a rule change; it may be lost if this node fails", "unreached_nodes", c.UnreachedNodes)
+		b.cfg.Logger.Warn("no other node has stored a rule change; it may be lost if this node fails", "unreached_nodes", c.UnreachedNodes)
 	case len(c.UnreachedNodes) > 0:
-		b.logger.Warn("some members have not stored a rule change yet", "unreached_nodes", c.UnreachedNodes)
+		b.cfg.Logger.Warn("some members have not stored a rule change yet", "unreached_nodes", c.UnreachedNodes)
 	}
 }
 
@@ -50,15 +50,15 @@ func (b *Book) write(p live.Precondition, change func() (Written, error)) (w Wri
 	if p.DryRun && p.IfMatch == "" && p.IfNoneMatch == "" {
 		return change()
 	}
-	write := b.rules.By(p.Author, func() (err error) {
+	write := b.cfg.Rules.By(p.Author, func() (err error) {
 		w, err = change()
 		return err
 	})
-	c, err := b.rules.Commit(p.Abandoned, b.unlessStopped(write))
+	c, err := b.cfg.Rules.Commit(p.Abandoned, b.unlessStopped(write))
 	w.Confirmation = c
 	if !p.DryRun {
 		b.warnUnlessStored(c)
-		b.metrics.RuleChange(err)
+		b.cfg.Metrics.RuleChange(err)
 	}
 	return w, err
 }
@@ -68,7 +68,7 @@ func (b *Book) put(name rules.EntityName, body []byte, p live.Precondition) (Wri
 }
 
 func (b *Book) putHere(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
-	was, is, err := b.rules.Put(name, body, p)
+	was, is, err := b.cfg.Rules.Put(name, body, p)
 	if err != nil {
 		return Written{Name: name.Name}, err
 	}
@@ -76,6 +76,6 @@ func (b *Book) putHere(name rules.EntityName, body []byte, p live.Precondition) 
 }
 
 func (b *Book) deleteHere(name rules.EntityName, p live.Precondition) (Written, error) {
-	was, is, err := b.rules.Delete(name, p)
+	was, is, err := b.cfg.Rules.Delete(name, p)
 	return Written{Was: was.Body, Is: is.Body, Name: name.Name}, err
 }

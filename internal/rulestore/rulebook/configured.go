@@ -8,12 +8,12 @@ import (
 
 // RulesFile says what became of the rules that this node was configured with, by file or by code:
 // applied, waiting, broken, or nothing if there are none; and which nodes they wait for.
-func (b *Book) RulesFile() (state string, waitsFor []string) { return b.rules.FileState() }
+func (b *Book) RulesFile() (state string, waitsFor []string) { return b.cfg.Rules.FileState() }
 
 // ConfigureRules takes set in the place of the configured rules, and puts what differs between the two,
 // unless that was applied already. With nil the configured rules cannot be read.
 func (b *Book) ConfigureRules(set *rules.Set) (made []diff.Change, err error) {
-	c, err := b.rules.CommitIfChanged(b.unlessStopped(func() (err error) {
+	c, err := b.cfg.Rules.CommitIfChanged(b.unlessStopped(func() (err error) {
 		made, err = b.configureHere(set)
 		return err
 	}))
@@ -26,15 +26,15 @@ func (b *Book) configureHere(set *rules.Set) (made []diff.Change, err error) {
 		b.configuring.Lock()
 		defer b.configuring.Unlock()
 		if err := b.CheckRegion(set); err != nil {
-			b.rules.Refuse(err)
+			b.cfg.Rules.Refuse(err)
 			return nil, err
 		}
 		b.configured = set
-		set = b.options.Apply(set)
+		set = b.cfg.Options.Apply(set)
 	}
-	made, err = b.rules.Configure(set)
+	made, err = b.cfg.Rules.Configure(set)
 	if err != nil || len(made) > 0 {
-		b.metrics.RuleChange(err)
+		b.cfg.Metrics.RuleChange(err)
 	}
 	return made, err
 }
@@ -44,19 +44,19 @@ func (b *Book) configureHere(set *rules.Set) (made []diff.Change, err error) {
 func (b *Book) ConfiguredRules() *rules.Set {
 	b.configuring.Lock()
 	defer b.configuring.Unlock()
-	return b.options.Apply(b.configured)
+	return b.cfg.Options.Apply(b.configured)
 }
 
 // LearnNames makes the node hash names with its cluster's naming key, including the secret keys in the configured
 // rules. It writes nothing to the cluster's rules. Call it before the node reports that it has the key.
 func (b *Book) LearnNames(key live.NamingKey) {
-	if b.options.Namer == nil {
+	if b.cfg.Options.Namer == nil {
 		return
 	}
 	b.configuring.Lock()
 	defer b.configuring.Unlock()
-	if b.options.Namer.SetKey(key) {
-		b.rules.Rename(b.options.Apply(b.configured))
+	if b.cfg.Options.Namer.SetKey(key) {
+		b.cfg.Rules.Rename(b.cfg.Options.Apply(b.configured))
 	}
 }
 
@@ -66,9 +66,9 @@ func (b *Book) LearnNames(key live.NamingKey) {
 func (b *Book) RehashConfigured(key live.NamingKey) ([]diff.Change, error) {
 	b.configuring.Lock()
 	defer b.configuring.Unlock()
-	b.options.Namer.SetKey(key)
+	b.cfg.Options.Namer.SetKey(key)
 	if !b.configured.HasSecrets() {
 		return nil, nil
 	}
-	return b.rules.Configure(b.options.Apply(b.configured))
+	return b.cfg.Rules.Configure(b.cfg.Options.Apply(b.configured))
 }

@@ -27,7 +27,7 @@ func (b *Book) Entity(name rules.EntityName) (doc Document, exists bool) {
 	if err != nil {
 		return Document{}, false
 	}
-	body, etag, exists := b.rules.Entity(name)
+	body, etag, exists := b.cfg.Rules.Entity(name)
 	return Document{Body: body, ETag: etag, Name: name.Name}, exists
 }
 
@@ -66,4 +66,4 @@ func (b *Book) DeleteEntity(name rules.EntityName, p live.Precondition) (Written
 }
 
 // TierJSON is the rules of one tier; false when there is no such tier.
-func (b *Book) TierJSON(tier string) ([]byte, bool) { return b.rules.Shared().TierJSON(tier) }
+func (b *Book) TierJSON(tier string) ([]byte, bool) { return b.cfg.Rules.Shared().TierJSON(tier) }

@@ -17,7 +17,7 @@ func (b *Book) Compare(file *rules.Set) []diff.Change { return diff.Sets(b.named
 // namedAsIn returns the cluster's rules with the keys of a file in the place of their hashes, so that the two can be
 // compared. The result has no key that is neither in the file nor readable in the cluster's rules.
 func (b *Book) namedAsIn(file *rules.Set) *rules.Set {
-	set := b.rules.Shared()
+	set := b.cfg.Rules.Shared()
 	bodies := map[rules.EntityName][]byte{}
 	for name := range file.Entities() {
 		hashed, body, found := findHashed(set, file, name)

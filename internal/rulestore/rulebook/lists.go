@@ -22,23 +22,24 @@ func (b *Book) Bans(name rules.EntityName) []lists.Ban {
 	if err != nil {
 		return nil
 	}
-	return b.rules.Bans(stored, b.now())
+	return b.cfg.Rules.Bans(stored, b.now())
 }
 
 // BlockedFor returns the entries of blocked that a command has banned for a reason.
-func (b *Book) BlockedFor(reason string) []json.RawMessage { return b.rules.Store().BlockedFor(reason) }
+func (b *Book) BlockedFor(reason string) []json.RawMessage {
+	return b.cfg.Rules.Store().BlockedFor(reason)
+}
 
 // PutListEntry adds or replaces an entry of blocked or exempt. The body is {} or has the fields until, reason and
 // secret. [rules.ListEntry] describes the names.
 func (b *Book) PutListEntry(name rules.EntityName, body []byte, p live.Precondition) (Written, error) {
 	entry, err := b.Rules().Lists().Place(name, body)
 	if err == nil && entry.Expired(b.now()) { // it would silently end an active entry
-		text := "is in the past; give a later time, or delete the entry"
-		err = &rules.Error{Problems: []rules.Problem{{File: string(name.Kind), Line: 1, Column: 1, Field: "until", Text: text}}}
+		err = schema.Refusal(string(name.Kind), "until", "is in the past; give a later time, or delete the entry")
 	}
 	if err != nil {
 		if !p.DryRun {
-			b.metrics.RuleChange(err)
+			b.cfg.Metrics.RuleChange(err)
 		}
 		return Written{}, err
 	}
@@ -58,8 +59,8 @@ func (b *Book) ignoringEnded(name rules.EntityName, p live.Precondition) live.Pr
 	if p.IfNoneMatch != "*" || p.IfMatch != "" {
 		return p
 	}
-	_, etag, _ := b.rules.Entity(name) // first, so that a later change fails the condition
-	if entry, exists := b.rules.Shared().Lists().Entry(name); exists && entry.Expired(b.now()) && etag != "" {
+	_, etag, _ := b.cfg.Rules.Entity(name) // first, so that a later change fails the condition
+	if entry, exists := b.cfg.Rules.Shared().Lists().Entry(name); exists && entry.Expired(b.now()) && etag != "" {
 		p.IfMatch, p.IfNoneMatch = etag, ""
 	}
 	return p
@@ -75,19 +76,9 @@ func (b *Book) DeleteListEntry(name rules.EntityName, p live.Precondition) (Writ
 	}
 	return b.write(p, func() (Written, error) {
 		stored, _ := b.Rules().Lists().Find(name) // the name is valid
-		return b.deleteHere(entryToDelete(b.rules.Store(), name, stored, p), p)
+		plain, _ := new(rules.Set).Lists().Find(name)
+		return b.deleteHere(b.cfg.Rules.Store().EntryToDelete(plain, stored, p), p)
 	})
-}
-
-// entryToDelete returns the stored name of a list entry, or its name in plain text.
-func entryToDelete(store *live.Store, name, stored rules.EntityName, p live.Precondition) rules.EntityName {
-	// A command may have listed a key in plain text, and the rule file its hash.
-	plain, _ := new(rules.Set).Lists().Find(name) // the name is valid
-	isRetry := !p.NamesVersion() && store.IsCommandDeleted(plain)
-	if (isRetry || store.HasCommand(plain)) && !store.HasCommand(stored) {
-		return plain
-	}
-	return stored
 }
 
 // ChangedBlocks is the result of [Book.ChangeBlocks].
@@ -109,20 +100,20 @@ func (b *Book) ChangeBlocks(author string, body []byte, abandoned <-chan struct{
 	now := b.now()
 	change, err := schema.ReadBlockChange(body, now)
 	if err != nil {
-		b.metrics.RuleChange(err)
+		b.cfg.Metrics.RuleChange(err)
 		return changed, err
 	}
 	changed.Reason = change.Reason
 	changed.DryRun = change.DryRun
 	changed.Lockouts = lists.Lockouts(change.Add, b.Rules().Lists().All(rules.ExemptEntity), now)
 	if change.DryRun {
-		changed.Counts, changed.Examples, err = b.rules.PreviewBlocks(change, now)
+		changed.Counts, changed.Examples, err = b.cfg.Rules.PreviewBlocks(change, now)
 		return changed, err
 	}
-	changed.Confirmation, err = b.CommitRules(abandoned, b.rules.By(author, func() (err error) {
-		changed.Counts, err = b.rules.ChangeBlocks(change, now)
+	changed.Confirmation, err = b.CommitRules(abandoned, b.cfg.Rules.By(author, func() (err error) {
+		changed.Counts, err = b.cfg.Rules.ChangeBlocks(change, now)
 		return err
 	}))
-	b.metrics.RuleChange(err)
+	b.cfg.Metrics.RuleChange(err)
 	return changed, err
 }

@@ -57,12 +57,12 @@ func (b *Book) PutFile(file *rules.Set, p live.Precondition) (w WrittenFile, err
 	if p.DryRun {
 		return b.putFileHere(file, true)
 	}
-	confirmation, err := b.CommitRules(p.Abandoned, b.rules.By(p.Author, func() (err error) {
+	confirmation, err := b.CommitRules(p.Abandoned, b.cfg.Rules.By(p.Author, func() (err error) {
 		w, err = b.putFileHere(file, false)
 		return err
 	}))
 	if err != nil || len(w.Written) > 0 {
-		b.metrics.RuleChange(err)
+		b.cfg.Metrics.RuleChange(err)
 	}
 	w.Confirmation = confirmation
 	return w, err
@@ -78,12 +78,12 @@ func (b *Book) putFileHere(file *rules.Set, dryRun bool) (w WrittenFile, err err
 	if len(plan.stored) == 0 {
 		return w, nil
 	}
-	w.before = b.rules.Shared()
-	w.Changes, err = b.rules.PutAll(plan.stored, dryRun)
+	w.before = b.cfg.Rules.Shared()
+	w.Changes, err = b.cfg.Rules.PutAll(plan.stored, dryRun)
 	if err != nil {
 		return WrittenFile{}, plan.naming(err)
 	}
 	w.plan = plan
-	w.after = b.rules.Shared()
+	w.after = b.cfg.Rules.Shared()
 	return w, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/raises"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
@@ -45,7 +46,7 @@ func (b *Book) Raises() []status.Raise {
 }
 
 func (b *Book) storedRaise(name rules.EntityName) (status.Raise, bool) {
-	r, etag, isActive := b.rules.Raise(name, b.now())
+	r, etag, isActive := b.cfg.Rules.Raise(name, b.now())
 	if !isActive {
 		return status.Raise{}, false
 	}
@@ -69,7 +70,7 @@ func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written,
 			return Written{}, err
 		}
 		raise.Author = p.Author
-		was, is, err := b.rules.PutRaise(raise, p, b.now())
+		was, is, err := b.cfg.Rules.PutRaise(raise, p, b.now())
 		if err != nil {
 			return Written{Name: raise.Name()}, err
 		}
@@ -80,18 +81,14 @@ func (b *Book) PutRaise(name string, body []byte, p live.Precondition) (Written,
 // checkRaise refuses a raise that cannot take effect.
 func (b *Book) checkRaise(raise rules.Raise) error {
 	if raise.Expired(b.now()) { // it would silently end an active raise
-		return raiseError("until", "is in the past; give a later time, or delete the raise")
+		return schema.Refusal(string(rules.RaiseEntity), "until", "is in the past; give a later time, or delete the raise")
 	}
 	limits, _ := b.Rules().Raises().LimitsRaisedBy(raise)
 	isRegional := func(l raises.Limit) bool { return l.Base.Scope != limit.ScopeGlobal }
 	if len(limits) > 0 && !slices.ContainsFunc(limits, isRegional) {
-		return raiseError("rule", "has scope: global, so one region cannot raise it; set the same temporary override in every region")
+		return schema.Refusal(string(rules.RaiseEntity), "rule", "has scope: global, so one region cannot raise it; set the same temporary override in every region")
 	}
 	return nil
-}
-
-func raiseError(field, text string) error {
-	return &rules.Error{Problems: []rules.Problem{{File: string(rules.RaiseEntity), Line: 1, Column: 1, Field: field, Text: text}}}
 }
 
 // deleteRaise ends a raise; see [Book.PutRaise]. The customer's usage stays.
@@ -102,7 +99,7 @@ func (b *Book) deleteRaise(name string, p live.Precondition) (Written, error) {
 			return Written{}, err
 		}
 		stored, _ := named.Entity()
-		was, err := b.rules.DeleteRaise(stored, p, b.now())
+		was, err := b.cfg.Rules.DeleteRaise(stored, p, b.now())
 		return Written{Was: was.Body, Name: named.Name()}, err
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 )
 
@@ -20,13 +21,11 @@ func (b *Book) PutRegions(body []byte, p live.Precondition) (Written, error) {
 // CheckRegion refuses a list that lacks this region, as a misspelt one does. The region would have no part, and
 // wait for one that does not exist.
 func (b *Book) CheckRegion(set *rules.Set) error {
-	own, list := b.options.Region, set.Regions()
+	own, list := b.cfg.Options.Region, set.Regions()
 	if own == "" || len(list) == 0 || slices.ContainsFunc(list, func(r rules.Region) bool { return r.Name == own }) {
 		return nil
 	}
-	return &rules.Error{Problems: []rules.Problem{{
-		File: regionList().String(), Line: 1, Column: 1, Field: own, Text: "is missing, but it is this cluster's region; to retire the region, set weight: 0",
-	}}}
+	return schema.Refusal(regionList().String(), own, "is missing, but it is this cluster's region; to retire the region, set weight: 0")
 }
 
 func regionList() rules.EntityName {
