@@ -68,11 +68,7 @@ func isEmptyEntryField(f document.Member) bool {
 
 func (r *reader) readTierName(ed *entityDraft, v *document.Value, path string) {
 	ed.tierAt = v.At
-	var ok bool
-	ed.Tier, ok = r.name(v, path, "free")
-	if problem := asciiNameProblem(ed.Tier); ok && problem != "" {
-		r.report(v.At, path, "%s", problem)
-	}
+	ed.Tier = r.asciiName(v, path, "free")
 }
 
 // clientFieldExamples has an example for each field of a client entry that is easily put into a rule or a tier.

@@ -42,21 +42,15 @@ const (
 	ByAccount
 )
 
+// plainProperties are the entries of `by` that name no attribute.
+var plainProperties = map[string]PropertyKind{"client": ByClient, "ip": ByIP, "route": ByRoute, "everyone": ByEveryone, "account": ByAccount}
+
 const attributePrefix = "attribute "
 
 // ParseProperty parses one entry of `by`, and returns what is wrong with it, or "".
 func ParseProperty(text string) (dim Property, problem string) {
-	switch text {
-	case "client":
-		return Property{Kind: ByClient, Label: text}, ""
-	case "ip":
-		return Property{Kind: ByIP, Label: text}, ""
-	case "route":
-		return Property{Kind: ByRoute, Label: text}, ""
-	case everyoneProperty.Label:
-		return everyoneProperty, ""
-	case AccountProperty.Label:
-		return AccountProperty, ""
+	if kind, ok := plainProperties[text]; ok {
+		return Property{Kind: kind, Label: text}, ""
 	}
 	name, ok := strings.CutPrefix(text, attributePrefix)
 	switch {

@@ -141,9 +141,7 @@ func (r *reader) readDomain(ed *entityDraft, v *document.Value) {
 			r.report(f.Value.At, path, "is %.64q, but these limits are for the domain %.64q; remove it", name, ed.Name.Name)
 		}
 	}
-	for _, w := range r.warnings {
-		ed.Warnings = append(ed.Warnings, w.String())
-	}
+	ed.Warnings = append(ed.Warnings, r.warnings...)
 	r.warnings = nil
 }
 

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules/customertable"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
@@ -35,11 +36,8 @@ type Entity struct {
 func (e *Entity) Body() []byte { return customertable.WithAccount(e.Template, e.Account) }
 
 // foreignProblems returns the problems that refuse a new entity, although a stored one may have them.
-func (e *Entity) foreignProblems() (problems []Problem) {
-	for _, p := range e.ForeignPatterns {
-		problems = append(problems, p.Problem)
-	}
-	return problems
+func (e *Entity) foreignProblems() []Problem {
+	return each.Map(e.ForeignPatterns, func(p ForeignPattern) Problem { return p.Problem })
 }
 
 // entityDraft is an entity while it is being read.
@@ -96,9 +94,7 @@ func (r *reader) finish(ed *entityDraft) (ok bool) {
 	}
 	r.warnings = nil
 	ed.warnOfRules()
-	for _, w := range r.warnings {
-		ed.Warnings = append(ed.Warnings, w.String())
-	}
+	ed.Warnings = append(ed.Warnings, r.warnings...)
 	r.warnings = nil
 	ed.Template = ed.render()
 	r.checkBodySize(ed, ed.Body())

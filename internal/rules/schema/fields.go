@@ -2,10 +2,12 @@ package schema
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules/document"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/limit"
@@ -100,12 +102,7 @@ func allowsCount(r *Rule) bool    { return notConcurrency(r) && r.Estimate == 0 
 func allowsEstimate(r *Rule) bool { return notConcurrency(r) && !r.PerRequest }
 
 // FieldNames returns the fields of a rule.
-func FieldNames() (names []string) {
-	for _, f := range ruleFields {
-		names = append(names, f.name)
-	}
-	return names
-}
+func FieldNames() []string { return each.Map(ruleFields, func(f ruleField) string { return f.name }) }
 
 // OverridableFields returns the fields of a rule that a client or account may override. The other fields name the
 // counter or decide which rules apply.
@@ -118,23 +115,16 @@ func OverridableFields() (names []string) {
 	return names
 }
 
-// fieldNamed returns the zero ruleField if no field has the name.
-func fieldNamed(name string) ruleField {
-	for i := range ruleFields {
-		if ruleFields[i].name == name {
-			return ruleFields[i]
-		}
-	}
-	return ruleField{}
-}
-
 // fieldOf returns the field with that key.
 func (r *reader) fieldOf(key string) (f ruleField, known bool) {
 	if key == windowSeconds && r.json {
 		return ruleField{name: key, read: (*ruleDraft).setWindowSeconds, overridable: true, refusesBlank: true}, true
 	}
-	f = fieldNamed(key)
-	return f, f.name != ""
+	i := slices.IndexFunc(ruleFields, func(f ruleField) bool { return f.name == key })
+	if i < 0 {
+		return ruleField{}, false
+	}
+	return ruleFields[i], true
 }
 
 // isLeftOut reports whether the value counts as left out.

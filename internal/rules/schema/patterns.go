@@ -44,7 +44,8 @@ func (ed *entityDraft) readPatterns() {
 	for _, d := range last {
 		d.Pattern = ed.readForeign(d, patterns)
 	}
-	ed.dropUnreadable()
+	// No version can read the pattern of a dropped rule.
+	ed.rules = slices.DeleteFunc(ed.rules, func(d *ruleDraft) bool { return d.Pattern.Kind == route.Dropped })
 }
 
 // readForeign parses a pattern in foreign syntax, and records the warning about it.
@@ -55,11 +56,6 @@ func (ed *entityDraft) readForeign(d *ruleDraft, patterns *route.Group) route.Pa
 	ed.ForeignPatterns = append(ed.ForeignPatterns, ForeignPattern{problem, f.Effect})
 	d.RoutePattern = f.Stored
 	return f.Pattern
-}
-
-// dropUnreadable removes the rules whose pattern no version can read.
-func (ed *entityDraft) dropUnreadable() {
-	ed.rules = slices.DeleteFunc(ed.rules, func(d *ruleDraft) bool { return d.Pattern.Kind == route.Dropped })
 }
 
 // warnOfPatterns warns of valid patterns that are probably mistakes, in the rule and in its costs.

@@ -19,7 +19,7 @@ type reader struct {
 	json     bool            // the source is JSON, often in one line, so messages name fields instead of lines
 	found    int             // the number of problems, including those that were not kept
 	problems []Problem
-	warnings []Problem
+	warnings []string
 }
 
 // maxKeptProblems is the number of problems after which a reader gives up. It also bounds the
@@ -45,7 +45,7 @@ func (r *reader) warn(at document.Position, field, format string, args ...any) {
 	}
 	w := r.problem(at, field, format, args...)
 	w.Source = "" // logs have one line for each warning
-	r.warnings = append(r.warnings, w)
+	r.warnings = append(r.warnings, w.String())
 }
 
 func (r *reader) problem(at document.Position, field, format string, args ...any) Problem {
@@ -136,6 +136,15 @@ func (r *reader) name(v *document.Value, field, example string) (string, bool) {
 		return v.Text, true
 	}
 	return r.text(v, field, example)
+}
+
+// asciiName reads the name of a tier, a rule or a counter.
+func (r *reader) asciiName(v *document.Value, field, example string) string {
+	name, ok := r.name(v, field, example)
+	if problem := asciiNameProblem(name); ok && problem != "" {
+		r.report(v.At, field, "%s", problem)
+	}
+	return name
 }
 
 // id reads the name of an account or client. Many programs number their customers, so JSON may have an integer too.

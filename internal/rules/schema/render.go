@@ -45,7 +45,7 @@ type limitJSON struct {
 	Shadow      bool         `json:"shadow,omitempty"`
 }
 
-// entityJSON is the canonical body of a tier or a client.
+// entityJSON is the canonical body of a tier, a client or an account.
 type entityJSON struct {
 	Tier    string  `json:"tier,omitempty"`
 	Account *string `json:"account,omitempty"`
@@ -54,14 +54,7 @@ type entityJSON struct {
 	BillingDay uint8                   `json:"billing_day,omitempty"`
 	Overrides  map[string]OverrideJSON `json:"overrides,omitempty"`
 
-	Rules []any `json:"rules"`
-}
-
-// accountJSON is the canonical body of an account.
-type accountJSON struct {
-	Tier       string                  `json:"tier,omitempty"`
-	BillingDay uint8                   `json:"billing_day,omitempty"`
-	Overrides  map[string]OverrideJSON `json:"overrides,omitempty"`
+	Rules []any `json:"rules,omitzero"` // nil only for an account
 }
 
 // render returns the canonical body. The account of a client is left empty; see [customertable.WithAccount].
@@ -77,10 +70,11 @@ func (ed *entityDraft) render() []byte {
 		return Encode(byName)
 	case BlockedEntity, ExemptEntity:
 		return ListEntryBody(ed.Listed)
-	case AccountEntity:
-		return Encode(accountJSON{Tier: ed.Tier, BillingDay: ed.BillingDay, Overrides: ed.renderOverrides()})
 	}
-	body := entityJSON{Tier: ed.Tier, Secret: ed.Secret, BillingDay: ed.BillingDay, Overrides: ed.renderOverrides(), Rules: []any{}}
+	body := entityJSON{Tier: ed.Tier, Secret: ed.Secret, BillingDay: ed.BillingDay, Overrides: ed.renderOverrides()}
+	if ed.Name.Kind != AccountEntity {
+		body.Rules = []any{}
+	}
 	if ed.Account != "" {
 		body.Account = new("")
 	}

@@ -25,11 +25,7 @@ var (
 )
 
 func (d *ruleDraft) setName(field string, n *document.Value) {
-	name, ok := d.reader.name(n, document.Join(d.path, field), "charges")
-	if problem := asciiNameProblem(name); ok && problem != "" {
-		d.refuse(field, "%s", problem)
-	}
-	d.Name = name
+	d.Name = d.asciiName(n, document.Join(d.path, field), "charges")
 }
 
 // setPattern only keeps the text. readPatterns parses the patterns of all rules together.
@@ -74,11 +70,7 @@ func (d *ruleDraft) addProperty(n *document.Value, path string) {
 }
 
 func (d *ruleDraft) setAlgorithm(field string, n *document.Value) {
-	if text, ok := d.choice(n, document.Join(d.path, field), "token_bucket"); ok {
-		a, err := limit.ParseAlgorithm(text)
-		d.Spec.Algorithm = a
-		d.refuseSpec(err)
-	}
+	parseChoice(d, field, n, "token_bucket", limit.ParseAlgorithm, &d.Spec.Algorithm)
 }
 
 func (d *ruleDraft) setLimit(field string, n *document.Value) {
@@ -86,14 +78,17 @@ func (d *ruleDraft) setLimit(field string, n *document.Value) {
 }
 
 func (d *ruleDraft) setWindow(field string, n *document.Value) {
-	d.Window = n.Text
-	if n.Kind != document.Int {
-		var ok bool
-		if d.Window, ok = d.text(n, document.Join(d.path, field), "60s"); !ok {
-			return
-		}
+	if text, ok := d.lengthText(field, n, "60s"); ok {
+		d.readWindow(field, text)
 	}
-	d.readWindow(field)
+}
+
+// lengthText reads a length of time as it is written. A number without a unit is left for its parser to judge.
+func (d *ruleDraft) lengthText(field string, n *document.Value, example string) (string, bool) {
+	if n.Kind == document.Int {
+		return n.Text, true
+	}
+	return d.text(n, document.Join(d.path, field), example)
 }
 
 func (d *ruleDraft) setWindowSeconds(field string, n *document.Value) {
@@ -104,16 +99,15 @@ func (d *ruleDraft) setWindowSeconds(field string, n *document.Value) {
 	case seconds < 1 || seconds > most:
 		d.refuse(field, "is %d; it must be a whole number from 1 to %d (100 years); for less than a second use window, like 500ms", seconds, most)
 	default:
-		d.Window = fmt.Sprintf("%ds", seconds)
-		d.readWindow(field)
+		d.readWindow(field, fmt.Sprintf("%ds", seconds))
 	}
 }
 
-func (d *ruleDraft) readWindow(field string) {
+func (d *ruleDraft) readWindow(field, text string) {
 	var err error
-	d.Window = normalizeWindow(d.Window)
-	d.Spec.Window, d.Spec.Calendar, err = algorithm.ParseWindow(d.Window)
-	d.Window = duration.Standard(d.Window)
+	text = normalizeWindow(text)
+	d.Spec.Window, d.Spec.Calendar, err = algorithm.ParseWindow(text)
+	d.Window = duration.Standard(text)
 	if bad, ok := errors.AsType[*limit.SpecError](err); ok {
 		d.refuse(field, "%s", bad.Problem)
 	}
@@ -127,11 +121,7 @@ func (d *ruleDraft) setTimezone(field string, n *document.Value) {
 }
 
 func (d *ruleDraft) setStarts(field string, n *document.Value) {
-	if text, ok := d.choice(n, document.Join(d.path, field), "first_request"); ok {
-		starts, err := limit.ParseStarts(text)
-		d.Spec.Starts = starts
-		d.refuseSpec(err)
-	}
+	parseChoice(d, field, n, "first_request", limit.ParseStarts, &d.Spec.Starts)
 }
 
 func (d *ruleDraft) setBurst(field string, n *document.Value) {
@@ -155,27 +145,15 @@ func (d *ruleDraft) setEstimate(field string, n *document.Value) {
 }
 
 func (d *ruleDraft) setOnFailure(field string, n *document.Value) {
-	if text, ok := d.choice(n, document.Join(d.path, field), "local"); ok {
-		f, err := limit.ParseOnFailure(text)
-		d.OnFailure = f
-		d.refuseSpec(err)
-	}
+	parseChoice(d, field, n, "local", limit.ParseOnFailure, &d.OnFailure)
 }
 
 func (d *ruleDraft) setDurability(field string, n *document.Value) {
-	if text, ok := d.choice(n, document.Join(d.path, field), "auto"); ok {
-		durability, err := limit.ParseDurability(text)
-		d.Spec.Durability = durability
-		d.refuseSpec(err)
-	}
+	parseChoice(d, field, n, "auto", limit.ParseDurability, &d.Spec.Durability)
 }
 
 func (d *ruleDraft) setScope(field string, n *document.Value) {
-	if text, ok := d.choice(n, document.Join(d.path, field), "global"); ok {
-		scope, err := limit.ParseScope(text)
-		d.Spec.Scope = scope
-		d.refuseSpec(err)
-	}
+	parseChoice(d, field, n, "global", limit.ParseScope, &d.Spec.Scope)
 }
 
 func (d *ruleDraft) setPriority(field string, n *document.Value) {
@@ -202,6 +180,15 @@ func (d *ruleDraft) setRetryJitter(field string, n *document.Value) {
 	d.Jitter = d.choose(field, n, retryJitter)
 }
 
+// parseChoice reads a field whose choices package limit knows. It leaves into alone if the value is not text.
+func parseChoice[T any](d *ruleDraft, field string, n *document.Value, example string, parse func(string) (T, error), into *T) {
+	if text, ok := d.choice(n, document.Join(d.path, field), example); ok {
+		choice, err := parse(text)
+		*into = choice
+		d.refuseSpec(err)
+	}
+}
+
 func (d *ruleDraft) choose(field string, n *document.Value, spellings map[bool]string) bool {
 	text, ok := d.choice(n, document.Join(d.path, field), spellings[true])
 	if ok && text != spellings[true] && text != spellings[false] {
@@ -224,20 +211,13 @@ func (d *ruleDraft) setAlways(field string, n *document.Value) {
 }
 
 func (d *ruleDraft) setCounter(field string, n *document.Value) {
-	name, ok := d.reader.name(n, document.Join(d.path, field), "monthly")
-	if problem := asciiNameProblem(name); ok && problem != "" {
-		d.refuse(field, "%s", problem)
-	}
-	d.Counter = name
+	d.Counter = d.asciiName(n, document.Join(d.path, field), "monthly")
 }
 
 func (d *ruleDraft) setBlockFor(field string, n *document.Value) {
-	text := n.Text
-	if n.Kind != document.Int {
-		var ok bool
-		if text, ok = d.text(n, document.Join(d.path, field), "1h"); !ok {
-			return
-		}
+	text, ok := d.lengthText(field, n, "1h")
+	if !ok {
+		return
 	}
 	length, err := duration.Parse(normalizeWindow(text))
 	if err != nil || length <= 0 {
