@@ -7,6 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -71,18 +72,6 @@ func (c *change) hasAccounts() bool {
 	return false
 }
 
-func (c *change) checkAccounts() {
-	if len(c.accounts.deleted) > 0 {
-		c.checkDeletedAccounts()
-	}
-	if len(c.accounts.missing) > 0 {
-		c.checkMissingAccounts()
-	}
-	if len(c.accounts.created) > 0 {
-		c.checkCreatedAccounts()
-	}
-}
-
 func (c *change) checkDeletedAccounts() {
 	for _, name := range c.accounts.deleted {
 		count := 0
@@ -96,10 +85,7 @@ func (c *change) checkDeletedAccounts() {
 }
 
 func (c *change) checkMissingAccounts() {
-	var names []string
-	for _, r := range c.accounts.missing {
-		names = append(names, r.account)
-	}
+	names := each.Map(c.accounts.missing, func(r reference) string { return r.account })
 	similar := similarAccounts(c.after, names)
 	for _, r := range c.accounts.missing {
 		c.warnings.add(r.from, fmt.Sprintf("the account %q has no entry%s", clip(r.account), similar.hint(r.account)))
@@ -118,6 +104,9 @@ type spellings map[string]string
 
 // similarAccounts finds the accounts whose names are easily mistaken for the given ones.
 func similarAccounts(set *rules.Set, names []string) spellings {
+	if len(names) == 0 { // saves the visit to every account
+		return nil
+	}
 	similar := spellings{}
 	for _, name := range names {
 		similar[fold(name)] = ""

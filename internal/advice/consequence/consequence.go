@@ -25,7 +25,7 @@ type Report struct {
 // Of describes the change from one set of rules to another, made at the given time. If one set was derived from the
 // other, the cost depends on the number of customers only when there is something to warn about.
 func Of(before, after *rules.Set, now time.Time) Report {
-	c := &change{before: before.At(now), after: after.At(now), compared: map[situation]findings{}}
+	c := &change{before: before.At(now), after: after.At(now), compared: map[situation]findings{}, effects: sentences{}, warnings: sentences{}}
 	c.prober = newProber(before, after)
 	tiers := map[string]bool{}
 	for name := range after.ChangedSince(before) {
@@ -39,7 +39,9 @@ func Of(before, after *rules.Set, now time.Time) Report {
 		}
 	}
 	c.describeTiers(tiers)
-	c.checkAccounts()
+	c.checkDeletedAccounts()
+	c.checkMissingAccounts()
+	c.checkCreatedAccounts()
 	return Report{Effects: c.effects.lines(), Warnings: c.warnings.lines()}
 }
 

@@ -47,7 +47,7 @@ func (s subject) String() string {
 func clip(name string) string { return phrase.Clip(name, maxNameBytes) }
 
 // sentences collects sentences, and combines those that differ only in the name of their subject.
-type sentences struct{ groups map[predicate]*group }
+type sentences map[predicate]*group
 
 type predicate struct {
 	kind rules.EntityKind
@@ -60,15 +60,12 @@ type group struct {
 	size  int64
 }
 
-func (s *sentences) add(about subject, text string) {
-	if s.groups == nil {
-		s.groups = map[predicate]*group{}
-	}
+func (s sentences) add(about subject, text string) {
 	key := predicate{about.Kind, text}
-	g := s.groups[key]
+	g := s[key]
 	if g == nil {
 		g = &group{predicate: key, first: about}
-		s.groups[key] = g
+		s[key] = g
 	}
 	g.size++
 	if about.Name < g.first.Name {
@@ -88,8 +85,8 @@ func compareGroups(a, b *group) int {
 	)
 }
 
-func (s *sentences) lines() []string {
-	groups := slices.SortedFunc(maps.Values(s.groups), compareGroups)
+func (s sentences) lines() []string {
+	groups := slices.SortedFunc(maps.Values(s), compareGroups)
 	var lines []string
 	for _, g := range groups[:min(len(groups), maxLines)] {
 		who := g.first.String()

@@ -77,17 +77,7 @@ func Bodies(n schema.EntityName, from, to []byte) []Change {
 }
 
 func diffEntity(n schema.EntityName, a, b decodedBody) []Change {
-	var changes []Change
-	if a.Tier != b.Tier {
-		changes = append(changes, Change{n, "", "tier", quoteTier(a.Tier), quoteTier(b.Tier)})
-	}
-	if was, is := string(a.Account), string(b.Account); was != is {
-		changes = append(changes, Change{n, "", "account", was, is})
-	}
-	if a.Secret != b.Secret {
-		changes = append(changes, Change{n, "", "secret", strconv.FormatBool(a.Secret), strconv.FormatBool(b.Secret)})
-	}
-	changes = append(changes, diffTerms(n, a, b)...)
+	changes := diffTerms(n, a, b)
 	for i, name := range b.names {
 		if k, known := a.at[name]; known {
 			changes = append(changes, diffRule(n, name, a.Rules[k], b.Rules[i])...)
@@ -106,33 +96,30 @@ func diffEntity(n schema.EntityName, a, b decodedBody) []Change {
 	return changes
 }
 
-// diffTerms compares the billing days and the overrides of a client.
+// diffTerms compares all that a client or an account has besides its rules.
 func diffTerms(n schema.EntityName, a, b decodedBody) (changes []Change) {
-	if was, is := string(a.BillingDay), string(b.BillingDay); was != is {
-		changes = append(changes, Change{n, "", "billing_day", was, is})
+	compare := func(field, was, is string) {
+		if was != is {
+			changes = append(changes, Change{n, "", field, was, is})
+		}
 	}
+	compare("tier", string(a.Tier), string(b.Tier))
+	compare("account", string(a.Account), string(b.Account))
+	compare("secret", strconv.FormatBool(a.Secret), strconv.FormatBool(b.Secret))
+	compare("billing_day", string(a.BillingDay), string(b.BillingDay))
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a.Overrides)), maps.Keys(b.Overrides))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		for _, field := range slices.Concat(schema.OverridableFields(), []string{"until", schema.TemporaryField}) {
-			if was, is := string(a.Overrides[name][field]), string(b.Overrides[name][field]); was != is {
-				changes = append(changes, Change{n, "", "overrides." + name + "." + field, was, is})
-			}
+			compare("overrides."+name+"."+field, string(a.Overrides[name][field]), string(b.Overrides[name][field]))
 		}
 	}
 	return changes
 }
 
-func quoteTier(tier string) string {
-	if tier == "" {
-		return ""
-	}
-	return string(schema.Encode(tier))
-}
-
 // decodedBody is a canonical body, decoded to be compared.
 type decodedBody struct {
-	Tier   string
+	Tier   json.RawMessage
 	Secret bool
 	Rules  []json.RawMessage
 	names  []string       // of Rules
