@@ -45,7 +45,7 @@ func TestLawPackEntity(t *testing.T) {
 		if back := upgrade.Unpack(name, packed); !bytes.Equal(back, body) {
 			t.Fatalf("%s\ncame back as %s", body, back)
 		}
-		if field := upgrade.NewField(name, packed); field != "" || !bytes.Equal(upgrade.Pack(name, packed), packed) {
+		if field := newField(packed); field != "" || !bytes.Equal(upgrade.Pack(name, packed), packed) {
 			t.Fatalf("%q has the field %q, or changes when it is packed again", packed, field)
 		}
 		older := changed(t, base, map[EntityName][]byte{name: packed})
@@ -65,7 +65,7 @@ func TestFieldsOfAClientArePacked(t *testing.T) {
 	name := clientName("alice")
 	body := []byte(`{"tier":"pro","billing_day":17,"rules":[],"overrides":{"monthly":{"limit":9}}}`)
 	packed := upgrade.Pack(name, body)
-	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || upgrade.NewField(name, body) != "billing_day" {
+	if older := bytes.TrimSpace(packed); string(older) != `{"tier":"pro","rules":[]}` || newField(body) != "billing_day" {
 		t.Errorf("version 0.2.0 reads %s", older)
 	}
 	if back := upgrade.Unpack(name, packed); !bytes.Equal(back, body) {
@@ -118,4 +118,17 @@ func TestLargestTierIsUnpackedWhole(t *testing.T) {
 	if back := upgrade.Unpack(name, upgrade.Pack(name, body)); !bytes.Equal(back, body) {
 		t.Errorf("it came back as %.100s", back)
 	}
+}
+
+// newField returns a field of a tier or client that version 0.2.0 does not support, or "".
+func newField(body []byte) string {
+	for _, field := range []string{"billing_day", "overrides", "counter", "always", "block_for", "starts"} {
+		if bytes.Contains(body, []byte(`"`+field+`":`)) {
+			return field
+		}
+	}
+	if bytes.Contains(body, []byte(`"by":["everyone"]`)) {
+		return "by"
+	}
+	return ""
 }

@@ -3,7 +3,6 @@ package upgrade
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -125,28 +124,6 @@ func splitBody(name schema.EntityName, body []byte) (jsonObject, []jsonObject, b
 	var rules []jsonObject
 	ok := json.Unmarshal(body, &fields) == nil && json.Unmarshal([]byte(fields.get("rules")), &rules) == nil
 	return fields, rules, ok
-}
-
-// NewField returns the first field of a canonical body that version 0.2.0 does not support, such as
-// "rules[0].counter", or "".
-func NewField(name schema.EntityName, body []byte) string {
-	fields, rules, _ := splitBody(name, body)
-	for _, f := range fields {
-		if slices.Contains(packedClientFields, f.key) {
-			return f.key
-		}
-	}
-	for i, rule := range rules {
-		for _, f := range rule {
-			if slices.Contains(packedRuleFields, f.key) {
-				return fmt.Sprintf("rules[%d].%s", i, f.key)
-			}
-			if f.key == "by" && string(f.value) == byEveryoneJSON {
-				return fmt.Sprintf("rules[%d].by: [everyone]", i)
-			}
-		}
-	}
-	return ""
 }
 
 // olderRules returns an entity's rules as version 0.2.0 is to read them, with nil for a rule that
