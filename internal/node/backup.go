@@ -26,7 +26,7 @@ func (n *Node) Backups() *backup.Backups {
 		Pool:     n.pool,
 		Counters: n.gatherer,
 
-		Rename:          n.renamer(n.cfg.hidesConfiguredKeys() || n.countsCredentials()).Rename,
+		Rename:          n.renamer(n.cfg.hidesConfiguredKeys() || n.countsCredentials()),
 		Serving:         n.whyNotServing,
 		Flush:           n.flushCluster,
 		Now:             n.clock.Now,
