@@ -144,7 +144,7 @@ func (f *frame) reply(call int, v *limit.Verdict, err error) {
 		f.stream.replies.addError(f, call, (*wire.Error)(f.stream.server.failure(err)))
 		return
 	}
-	f.stream.replies.add(f, call, v)
+	f.stream.replies.add(f, call, v, wire.Held{})
 }
 
 // decideRefund gives one of the refunds of the frame. A worker calls it.

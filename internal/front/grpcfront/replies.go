@@ -127,24 +127,13 @@ func (r *replies) flush() {
 
 // add adds the reply to a call of frame f. It never waits for the client. The caller sends
 // complete frames with sendIfComplete.
-func (r *replies) add(f *frame, call int, v *limit.Verdict) {
+func (r *replies) add(f *frame, call int, v *limit.Verdict, held wire.Held) {
 	now := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &f.calls[call]
 	out := r.last(c)
-	out.out = wire.AppendReply(out.out, c.ID, v, now, &r.rules)
-	r.added(f)
-}
-
-// addHeld is add for a call that holds something.
-func (r *replies) addHeld(f *frame, call int, v *limit.Verdict, held wire.Held) {
-	now := r.now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	c := &f.calls[call]
-	out := r.last(c)
-	out.out = wire.AppendHeldReply(out.out, c.ID, v, held, now, &r.rules)
+	out.out = wire.AppendReply(out.out, c.ID, v, held, now, &r.rules)
 	r.added(f)
 }
 

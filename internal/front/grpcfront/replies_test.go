@@ -26,7 +26,7 @@ func TestQueuedRepliesMayEachHaveTheirOwnRule(t *testing.T) {
 	for i := range calls {
 		n := int64(1 + i)
 		rule := &algorithm.Rule{Name: "credits", Spec: limit.Spec{Algorithm: limit.FixedWindow, Limit: n, Window: time.Hour}}
-		r.add(f, i, &limit.Verdict{Allowed: true, Limit: n, Rule: rule.Public()})
+		r.add(f, i, &limit.Verdict{Allowed: true, Limit: n, Rule: rule.Public()}, wire.Held{})
 	}
 	r.send()
 

@@ -60,7 +60,7 @@ func (f *frame) decideReserve(call int) {
 	if v, held, err := f.reserveCall(&f.calls[call]); held.Number == 0 {
 		f.reply(call, &v, err)
 	} else {
-		f.stream.replies.addHeld(f, call, &v, held)
+		f.stream.replies.add(f, call, &v, held)
 	}
 	f.stream.replies.sendIfComplete(f)
 }

@@ -22,12 +22,8 @@ func AppendBatchCheck(b []byte, req *limit.Request) []byte {
 // ReadBatch reads a CheckBatchRequest and appends its checks, each for ReadCheck.
 // Its error is a *limit.InputError.
 func ReadBatch(s string, checks []string) ([]string, error) {
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return nil, Malformed("request")
-		}
+	f := reader{rest: s, name: "request"}
+	for f.next() {
 		if f.tag != one|kindBytes {
 			continue
 		}
@@ -35,6 +31,9 @@ func ReadBatch(s string, checks []string) ([]string, error) {
 			return nil, &limit.InputError{Field: "checks", Problem: fmt.Sprintf("has more than %d entries; split the batch", MaxChecks)}
 		}
 		checks = append(checks, f.bytes)
+	}
+	if f.err != nil {
+		return nil, f.err
 	}
 	return checks, nil
 }
@@ -62,21 +61,17 @@ func AppendRules(b []byte, numbers *Numbers) []byte { return numbers.take(b, two
 func ReadResults(s string) ([]Answer, error) {
 	var answers []Answer
 	var rules Rules
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return nil, err
-		}
+	f := reader{rest: s}
+	for f.next() {
 		switch f.tag {
 		case one | kindBytes:
 			answers = append(answers, Answer{body: f.bytes})
 		case two | kindBytes:
-			err = rules.learn(f.bytes)
+			f.err = rules.learn(f.bytes)
 		}
-		if err != nil {
-			return nil, err
-		}
+	}
+	if f.err != nil {
+		return nil, f.err
 	}
 	for i := range answers {
 		if err := answers[i].read(&rules); err != nil {
@@ -88,21 +83,14 @@ func ReadResults(s string) ([]Answer, error) {
 
 // read reads a CheckResult.
 func (a *Answer) read(rules *Rules) error {
-	for s := a.body; len(s) > 0; {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
+	f := reader{rest: a.body}
+	for f.next() {
 		switch f.tag {
 		case one | kindBytes:
-			err = readVerdict(f.bytes, &a.Verdict, rules)
+			f.err = readVerdict(f.bytes, &a.Verdict, rules)
 		case two | kindBytes:
-			a.Err, err = readError(f.bytes)
-		}
-		if err != nil {
-			return err
+			a.Err, f.err = readError(f.bytes)
 		}
 	}
-	return nil
+	return f.err
 }

@@ -89,10 +89,14 @@ func (c *Check) addLimit(part string) error {
 	if c.gathered == nil {
 		c.gathered = new(limitField)
 	}
-	return eachField(part, "limit", c.gathered.set)
+	f := reader{rest: part, name: "limit"}
+	for f.next() {
+		f.err = c.gathered.set(&f)
+	}
+	return f.err
 }
 
-func (l *limitField) set(f field) (err error) {
+func (l *limitField) set(f *reader) (err error) {
 	switch f.tag {
 	case lName | kindBytes:
 		l.value.Name, err = text("limit.name", f.bytes)
@@ -134,11 +138,11 @@ func (l *limitField) set(f field) (err error) {
 	return err
 }
 
-// finishLimit sets the request's limit, if it has one. Call it after the last field.
-func (c *Check) finishLimit() error {
+// finish sets the request's limit, if it has one and f has read all fields without an error.
+func (c *Check) finish(f *reader) error {
 	l := c.gathered
-	if l == nil {
-		return nil
+	if l == nil || f.err != nil {
+		return f.err
 	}
 	c.gathered = nil
 	c.Limit = &l.value

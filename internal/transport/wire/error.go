@@ -23,12 +23,8 @@ func appendError(b []byte, e *Error) []byte {
 
 func readError(s string) (*Error, error) {
 	var e Error
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return nil, err
-		}
+	f := reader{rest: s}
+	for f.next() {
 		switch f.tag {
 		case one | kindVarint:
 			e.Code = codes.Code(f.number)
@@ -38,5 +34,5 @@ func readError(s string) (*Error, error) {
 			e.Field = f.bytes
 		}
 	}
-	return &e, nil
+	return &e, f.err
 }

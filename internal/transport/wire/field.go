@@ -47,8 +47,13 @@ const (
 	n23   = 23 << 3
 )
 
-// field is one field as it came: a number or bytes, as its tag says.
-type field struct {
+// A reader steps through the fields of a message. It stops at the first error, including one that its user has set.
+type reader struct {
+	rest string
+	name string // what the *limit.InputError for a malformed request calls the message; empty in a response
+	err  error
+
+	// The current field has a number or bytes, as its tag says.
 	tag    uint64
 	number uint64
 	bytes  string
@@ -57,23 +62,27 @@ type field struct {
 // maxDepth is how deep groups may nest, which no message of ours has.
 const maxDepth = 32
 
-// cut reads the first field of s and returns the rest.
-func (f *field) cut(s string) (rest string, err error) {
-	if f.tag, s, err = cutUvarint(s); err != nil {
-		return "", err
+// next reads the next field, and reports whether there was one.
+func (r *reader) next() bool {
+	if r.rest == "" || r.err != nil {
+		return false
 	}
-	if f.tag>>3 == 0 || f.tag > math.MaxUint32 {
-		return "", errMalformed
-	}
-	switch f.tag & 7 {
-	case kindVarint:
-		f.number, s, err = cutUvarint(s)
-	case kindBytes:
-		f.bytes, s, err = cutBytes(s)
+	tag, s, err := cutUvarint(r.rest)
+	switch {
+	case err != nil || tag>>3 == 0 || tag > math.MaxUint32:
+		err = errMalformed
+	case tag&7 == kindVarint:
+		r.number, s, err = cutUvarint(s)
+	case tag&7 == kindBytes:
+		r.bytes, s, err = cutBytes(s)
 	default:
-		s, err = skip(s, f.tag, maxDepth)
+		s, err = skip(s, tag, maxDepth)
 	}
-	return s, err
+	if err != nil && r.name != "" {
+		err = Malformed(r.name)
+	}
+	r.tag, r.rest, r.err = tag, s, err
+	return err == nil
 }
 
 // skip passes over what no message of ours has.
@@ -188,18 +197,4 @@ func end(b []byte, at int) []byte {
 	copy(b[at+more:], b[at:at+n])
 	copy(b[at-1:], length[:more+1])
 	return b
-}
-
-// eachField calls visit for the fields of a message until it returns an error. name is what
-// the error calls a message that is malformed. The paths of plain checks do without it, and
-// save a call for each field.
-func eachField(s, name string, visit func(f field) error) (err error) {
-	for len(s) > 0 && err == nil {
-		var f field
-		if s, err = f.cut(s); err != nil {
-			return Malformed(name)
-		}
-		err = visit(f)
-	}
-	return err
 }

@@ -72,7 +72,7 @@ func FuzzReadStream(f *testing.F) {
 	rule := &algorithm.Rule{Name: "global"}
 	v := limit.Combine([]limit.Verdict{{Rule: rule.Public(), RetryAfter: time.Second}, {Rule: rule.Public(), Allowed: true}})
 	var numbers Numbers
-	f.Add(string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1), &numbers)))
+	f.Add(string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, Held{}, time.Time{}, &numbers), 1), &numbers)))
 	f.Add(string(AppendTimeout(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, nil)), time.Second)))
 	f.Add(string(AppendCall(nil, 1, AppendRefundCall(nil, &limit.Request{Key: "k"}, []*algorithm.Rule{rule}))))
 	f.Add(string(AppendCall(nil, 1, AppendReserveCall(nil, &limit.Request{Key: "k", Estimate: 5, Resume: true}, 7))))

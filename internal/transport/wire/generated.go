@@ -30,33 +30,26 @@ func readResponse(s string, m proto.Message) error {
 // nil, it gets the entries of the list in field 1 instead of m, and can refuse a long list before that takes memory.
 func readRequest(s string, m proto.Message, entry func(body string) error) error {
 	data := []byte(s)
-	for len(s) > 0 {
-		var f field
-		rest, err := f.cut(s)
-		if err != nil {
-			return Malformed("request")
-		}
-		size := len(s) - len(rest)
+	f := reader{rest: s, name: "request"}
+	for f.next() {
+		size := len(data) - len(f.rest)
 		if entry != nil && f.tag == one|kindBytes {
-			err = entry(f.bytes)
+			f.err = entry(f.bytes)
 		} else {
-			err = mergeField(data[:size], m, f)
+			f.err = mergeField(data[:size], m, f.tag)
 		}
-		if err != nil {
-			return err
-		}
-		s, data = rest, data[size:]
+		data = data[size:]
 	}
-	return nil
+	return f.err
 }
 
-// mergeField merges data, which is the encoding of f, into m.
-func mergeField(data []byte, m proto.Message, f field) error {
+// mergeField merges data, which is the encoding of one field with that tag, into m.
+func mergeField(data []byte, m proto.Message, tag uint64) error {
 	err := proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}.Unmarshal(data, m)
 	if err == nil {
 		return nil
 	}
-	declared := m.ProtoReflect().Descriptor().Fields().ByNumber(protoreflect.FieldNumber(f.tag >> 3))
+	declared := m.ProtoReflect().Descriptor().Fields().ByNumber(protoreflect.FieldNumber(tag >> 3))
 	switch {
 	case declared == nil:
 		return Malformed("request")

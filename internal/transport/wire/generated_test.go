@@ -244,7 +244,7 @@ func TestVerdictsArrive(t *testing.T) {
 			}
 			v.Owner = rapid.Uint32().Draw(t, "owner")
 			want = append(want, v)
-			b = AppendReply(b, uint64(i), &v, now, &numbers)
+			b = AppendReply(b, uint64(i), &v, Held{}, now, &numbers)
 		}
 		b = AppendNewRules(AppendTaken(b, 7), &numbers)
 		var r Response
@@ -352,7 +352,7 @@ func TestRulesAreNumberedAnew(t *testing.T) {
 	for i := range 3*maxRules + 5 {
 		r := &algorithm.Rule{Name: time.Duration(i).String()}
 		v := limit.Verdict{Rule: r.Public()}
-		b := AppendNewRules(AppendTaken(AppendReply(nil, 0, &v, time.Time{}, &numbers), 0), &numbers)
+		b := AppendNewRules(AppendTaken(AppendReply(nil, 0, &v, Held{}, time.Time{}, &numbers), 0), &numbers)
 		numbers.Renew()
 		var got Response
 		if err := got.Read(string(b), &rules); err != nil || got.Replies[0].Verdict.Rule.Name != r.Name {

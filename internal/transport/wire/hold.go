@@ -30,21 +30,18 @@ func readTTL(m *durationpb.Duration) (time.Duration, error) {
 func ReadReserve(s string, c *Check) (time.Duration, error) {
 	var ttl *durationpb.Duration
 	*c = Check{}
-	err := eachField(s, "request", func(f field) (err error) {
+	f := reader{rest: s, name: "request"}
+	for f.next() {
 		switch f.tag {
 		case n12 | kindVarint:
-			c.Estimate, err = amount("estimate", int64(f.number), 1)
+			c.Estimate, f.err = amount("estimate", int64(f.number), 1)
 		case n13 | kindBytes:
-			ttl, err = mergeTTL(ttl, f.bytes)
+			ttl, f.err = mergeTTL(ttl, f.bytes)
 		default:
-			err = c.field(&f)
+			f.err = c.field(&f)
 		}
-		return err
-	})
-	if err != nil {
-		return 0, err
 	}
-	if err := c.finishLimit(); err != nil {
+	if err := c.finish(&f); err != nil {
 		return 0, err
 	}
 	return readTTL(ttl)

@@ -108,7 +108,7 @@ func TestNestedLimits(t *testing.T) {
 func TestRulesKeepNoMessage(t *testing.T) {
 	var numbers Numbers
 	v := limit.Verdict{Rule: &limit.Rule{Name: "global"}}
-	s := string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, time.Time{}, &numbers), 1), &numbers))
+	s := string(AppendNewRules(AppendTaken(AppendReply(nil, 1, &v, Held{}, time.Time{}, &numbers), 1), &numbers))
 	var rules Rules
 	if err := new(Response).Read(s, &rules); err != nil {
 		t.Fatal(err)

@@ -74,17 +74,11 @@ func appendOnly(b []byte, only []*algorithm.Rule) []byte {
 // ReadCheck reads a CheckRequest. Its error is a *limit.InputError.
 func ReadCheck(s string, c *Check) error {
 	*c = Check{}
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return Malformed("request")
-		}
-		if err = c.field(&f); err != nil {
-			return err
-		}
+	f := reader{rest: s, name: "request"}
+	for f.next() {
+		f.err = c.field(&f)
 	}
-	return c.finishLimit()
+	return c.finish(&f)
 }
 
 // ReadRefund reads a RefundRequest: a check without the fields that it does not know,
@@ -101,9 +95,9 @@ func ReadRefund(s string, c *Check) error {
 
 // readOnly reads what a check does not have of a message that is well-formed.
 func (c *Check) readOnly(s string) error {
-	for len(s) > 0 {
-		var f field
-		if s, _ = f.cut(s); f.tag != ten|kindBytes {
+	f := reader{rest: s}
+	for f.next() {
+		if f.tag != ten|kindBytes {
 			continue
 		}
 		var m ringlimitv1.Rule
@@ -123,7 +117,7 @@ func Malformed(field string) error {
 	return &limit.InputError{Field: field, Problem: errMalformed.Error()}
 }
 
-func (c *Check) field(f *field) (err error) {
+func (c *Check) field(f *reader) (err error) {
 	switch f.tag {
 	case one | kindBytes:
 		c.Key, err = text("key", f.bytes)
@@ -188,21 +182,17 @@ func amount(name string, n, least int64) (int64, error) {
 // as protobuf says.
 func (c *Check) attribute(s string) error {
 	var name, value string
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return Malformed("attributes")
-		}
+	f := reader{rest: s, name: "attributes"}
+	for f.next() {
 		switch f.tag {
 		case one | kindBytes:
-			name, err = text("attributes", f.bytes)
+			name, f.err = text("attributes", f.bytes)
 		case two | kindBytes:
-			value, err = text("attributes."+name, f.bytes)
+			value, f.err = text("attributes."+name, f.bytes)
 		}
-		if err != nil {
-			return err
-		}
+	}
+	if f.err != nil {
+		return f.err
 	}
 	return c.set(name, value)
 }

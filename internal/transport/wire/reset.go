@@ -30,28 +30,25 @@ func AppendResetDescriptors(b []byte, domain string, descriptors []string) []byt
 // ReadReset reads a ResetRequest. Its error is a *limit.InputError.
 func ReadReset(s string) (*Reset, error) {
 	r := new(Reset)
-	err := eachField(s, "request", func(f field) (err error) {
+	f := reader{rest: s, name: "request"}
+	for f.next() {
 		switch f.tag {
 		case ten | kindBytes:
-			r.Rule, err = text("rule", f.bytes)
+			r.Rule, f.err = text("rule", f.bytes)
 		case n12 | kindBytes:
-			r.Domain, err = text("domain", f.bytes)
+			r.Domain, f.err = text("domain", f.bytes)
 		case n13 | kindBytes:
-			err = r.addDescriptor(f.bytes)
+			f.err = r.addDescriptor(f.bytes)
 		case n15 | kindVarint:
 			r.Literal = f.number != 0
 		default:
-			err = r.field(&f)
+			f.err = r.field(&f)
 		}
-		return err
-	})
-	if err != nil {
-		return r, err
 	}
 	// A ResetRequest has no such fields.
 	r.Preflight = false
 	r.UnverifiedIP = false
-	return r, r.finishLimit()
+	return r, r.finish(&f)
 }
 
 func (r *Reset) addDescriptor(s string) error {

@@ -83,26 +83,23 @@ func AppendTimeout(b []byte, d time.Duration) []byte { return appendDuration(b, 
 func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err error) {
 	var patience merged
 	timed := false
-	for len(s) > 0 {
-		var f field
-		if s, err = f.cut(s); err != nil {
-			return nil, 0, Malformed("request")
-		}
+	f := reader{rest: s, name: "request"}
+	for f.next() {
 		switch f.tag {
 		case one | kindBytes:
 			var c Call
-			err = c.read(f.bytes)
+			f.err = c.read(f.bytes)
 			calls = append(calls, c)
 		case two | kindBytes:
 			patience.add(f.bytes)
 			timed = true
 		}
-		if err != nil {
-			return nil, 0, Malformed("calls")
+		if f.err == nil && len(calls) > MaxCalls {
+			f.err = &limit.InputError{Field: "calls", Problem: "has more than 512 entries; split the batch"}
 		}
-		if len(calls) > MaxCalls {
-			return nil, 0, &limit.InputError{Field: "calls", Problem: "has more than 512 entries; split the batch"}
-		}
+	}
+	if f.err != nil {
+		return nil, 0, f.err
 	}
 	if timeout, err = readDuration(patience.String()); err != nil {
 		return nil, 0, Malformed("timeout")
@@ -116,12 +113,8 @@ func ReadCalls(s string, calls []Call) (_ []Call, timeout time.Duration, err err
 func (c *Call) read(s string) error {
 	var body, terms merged
 	kind := uint64(two) // a check
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
+	f := reader{rest: s, name: "calls"}
+	for f.next() {
 		switch f.tag {
 		case one | kindVarint:
 			c.ID = f.number
@@ -141,14 +134,16 @@ func (c *Call) read(s string) error {
 	c.Settle = kind == six
 	c.Body = body.String()
 	c.Terms = terms.String()
-	return nil
+	return f.err
 }
 
 // AppendReply appends a verdict to the replies of a CheckStreamResponse.
-func AppendReply(b []byte, id uint64, v *limit.Verdict, now time.Time, numbers *Numbers) []byte {
+func AppendReply(b []byte, id uint64, v *limit.Verdict, held Held, now time.Time, numbers *Numbers) []byte {
 	b, reply := begin(b, one)
 	b = appendNumber(b, one, id)
 	b = appendNumber(b, four, uint64(v.Owner))
+	b = appendNumber(b, five, held.Number)
+	b = appendBool(b, six, held.AtOwner)
 	b, at := begin(b, two)
 	return end(end(AppendVerdict(b, v, now, numbers), at), reply)
 }
@@ -194,47 +189,39 @@ type Answer struct {
 
 // Read reads a CheckStreamResponse. It uses r.Replies again. rules is that of the
 // stream.
-func (r *Response) Read(s string, rules *Rules) (err error) {
+func (r *Response) Read(s string, rules *Rules) error {
 	*r = Response{Replies: r.Replies[:0]}
-	for len(s) > 0 && err == nil {
-		var f field
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
+	f := reader{rest: s}
+	for f.next() {
 		switch f.tag {
 		case one | kindBytes:
 			r.Replies = append(r.Replies, Reply{Answer: Answer{body: f.bytes}})
 		case two | kindVarint:
 			r.Taken = f.number
 		case three | kindBytes:
-			err = rules.learn(f.bytes)
+			f.err = rules.learn(f.bytes)
 		case four | kindVarint:
 			r.Farewell = f.number != 0
 		}
 	}
-	for i := range r.Replies { // now that all rules are known
-		if reply := &r.Replies[i]; err == nil {
-			err = reply.read(rules)
-		}
+	err := f.err
+	for i := 0; i < len(r.Replies) && err == nil; i++ { // now that all rules are known
+		err = r.Replies[i].read(rules)
 	}
 	return err
 }
 
 func (r *Reply) read(rules *Rules) error {
 	var owner uint32
-	for s := r.body; len(s) > 0; {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
+	f := reader{rest: r.body}
+	for f.next() {
 		switch f.tag {
 		case one | kindVarint:
 			r.ID = f.number
 		case two | kindBytes:
-			err = readVerdict(f.bytes, &r.Verdict, rules)
+			f.err = readVerdict(f.bytes, &r.Verdict, rules)
 		case three | kindBytes:
-			r.Err, err = readError(f.bytes)
+			r.Err, f.err = readError(f.bytes)
 		case four | kindVarint:
 			owner = uint32(f.number)
 		case five | kindVarint:
@@ -242,10 +229,7 @@ func (r *Reply) read(rules *Rules) error {
 		case six | kindVarint:
 			r.Held.AtOwner = f.number != 0
 		}
-		if err != nil {
-			return err
-		}
 	}
 	r.Verdict.Owner = owner
-	return nil
+	return f.err
 }

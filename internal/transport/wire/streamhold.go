@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"time"
-
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -27,7 +25,8 @@ func AppendReserveCall(b []byte, req *limit.Request, number uint64) []byte {
 // number of its hold. Its error is a *limit.InputError.
 func ReadTerms(c *Call, req *limit.Request) (number uint64, err error) {
 	req.AsRuled = !c.Reserve
-	err = eachField(c.Terms, "terms", func(f field) error {
+	f := reader{rest: c.Terms, name: "terms"}
+	for f.next() {
 		switch f.tag {
 		case one | kindVarint:
 			number = f.number
@@ -36,28 +35,17 @@ func ReadTerms(c *Call, req *limit.Request) (number uint64, err error) {
 		case three | kindVarint:
 			req.Resume = f.number != 0
 		}
-		return nil
-	})
-	if err == nil && number == 0 {
-		err = &limit.InputError{Field: "terms.number", Problem: "is missing or 0; it must be the number of the hold, starting at 1"}
 	}
-	return number, err
+	if f.err == nil && number == 0 {
+		return 0, &limit.InputError{Field: "terms.number", Problem: "is missing or 0; it must be the number of the hold, starting at 1"}
+	}
+	return number, f.err
 }
 
 // Held is what a reply says of the hold of its call.
 type Held struct {
 	Number  uint64 // 0: nothing is held
 	AtOwner bool
-}
-
-// AppendHeldReply is AppendReply for a call that holds something.
-func AppendHeldReply(b []byte, id uint64, v *limit.Verdict, held Held, now time.Time, numbers *Numbers) []byte {
-	b, reply := begin(b, one)
-	b = appendNumber(b, one, id)
-	b = appendNumber(b, four, uint64(v.Owner))
-	b = appendBool(appendNumber(b, five, held.Number), six, held.AtOwner)
-	b, at := begin(b, two)
-	return end(end(AppendVerdict(b, v, now, numbers), at), reply)
 }
 
 // Settle is a StreamSettle.

@@ -26,12 +26,8 @@ func appendSeconds(b []byte, tag uint64, seconds, nanos int64) []byte {
 // readDuration takes what is longer than a time.Duration for the longest.
 func readDuration(s string) (time.Duration, error) {
 	var seconds, nanos int64
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return 0, err
-		}
+	f := reader{rest: s}
+	for f.next() {
 		switch f.tag {
 		case one | kindVarint:
 			seconds = int64(f.number)
@@ -41,6 +37,8 @@ func readDuration(s string) (time.Duration, error) {
 	}
 	const most = math.MaxInt64/int64(time.Second) - 3 // of nanos there are up to 2.1 s
 	switch {
+	case f.err != nil:
+		return 0, f.err
 	case seconds > most:
 		return math.MaxInt64, nil
 	case seconds < -most:

@@ -23,12 +23,13 @@ func ReadUsageRequest(s string, c *Check) error {
 	// Usage covers all limits of a client.
 	c.Preflight = false
 	c.UnverifiedIP = false
-	return eachField(s, "request", func(f field) error {
+	f := reader{rest: s, name: "request"}
+	for f.next() {
 		if f.tag == n15|kindVarint {
 			c.Literal = f.number != 0
 		}
-		return nil
-	})
+	}
+	return f.err
 }
 
 // AppendUsage appends the fields of a UsageResponse.

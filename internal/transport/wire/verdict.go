@@ -137,12 +137,8 @@ func readOne(s string, v *limit.Verdict, rules *Rules, limits *[]string) error {
 	*v = limit.Verdict{}
 	var name string
 	var id uint64
-	for len(s) > 0 {
-		var f field
-		var err error
-		if s, err = f.cut(s); err != nil {
-			return err
-		}
+	f := reader{rest: s}
+	for f.next() {
 		switch f.tag {
 		case vLimits | kindBytes:
 			if limits != nil {
@@ -153,17 +149,14 @@ func readOne(s string, v *limit.Verdict, rules *Rules, limits *[]string) error {
 		case vRuleID | kindVarint:
 			id = f.number
 		default:
-			err = readFigure(&f, v)
-		}
-		if err != nil {
-			return err
+			f.err = readFigure(&f, v)
 		}
 	}
 	v.Rule = rules.find(id, name).Public()
-	return nil
+	return f.err
 }
 
-func readFigure(f *field, v *limit.Verdict) (err error) {
+func readFigure(f *reader, v *limit.Verdict) (err error) {
 	switch f.tag {
 	case vAllowed | kindVarint:
 		v.Allowed = f.number != 0
