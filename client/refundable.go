@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/requests/oversize"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -33,7 +32,7 @@ func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, 
 	}
 	if l := req.Limit; l != nil {
 		fitted := *l
-		oversize.Fit(&fitted)
+		requests.FitLimit(&fitted)
 		spec := limit.Spec{Algorithm: requests.EffectiveAlgorithm(l), Limit: l.Limit, Window: l.Window, Calendar: l.Calendar, Burst: fitted.Burst}
 		return l.Estimate == 0 && refundable.Suits(&spec), nil
 	}

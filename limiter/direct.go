@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
-	"github.com/ringlimit/ringlimit/internal/front/applied"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -107,7 +107,7 @@ func (p *Policy) errKeepsNoSlot() error {
 // warnIfCounted warns if a middleware around the caller has already counted the request in the same counter.
 func (p *Policy) warnIfCounted(ctx context.Context, req *limit.Request) {
 	if req.Cost != Free {
-		applied.WarnIfCounted(ctx, req, p.options.log())
+		nested.WarnIfCounted(ctx, req, p.options.log())
 	}
 }
 

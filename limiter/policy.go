@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/requests/oversize"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -102,7 +102,7 @@ func (p *Policy) validate() (err error) {
 		return err
 	}
 	fitted := p.limit
-	oversize.Fit(&fitted) // as each check does
+	requests.FitLimit(&fitted) // as each check does
 	if _, err := rules.CompileCallerLimit(fitted); err != nil {
 		return p.explain(err)
 	}

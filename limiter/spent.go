@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/internal/front/spent"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
 // ReportCost reports the real cost of an incoming HTTP request or gRPC call, for limits with an [Estimate]. The context
@@ -16,7 +16,7 @@ import (
 //
 // n is the total cost, so the last call before the handler returns wins. ReportCost does nothing if n is negative or the
 // request holds nothing. It may be called from any goroutine.
-func ReportCost(ctx context.Context, n int64) { spent.Report(ctx, n) }
+func ReportCost(ctx context.Context, n int64) { nested.ReportCost(ctx, n) }
 
 // Spent reports the real cost of a request that went through [Group.Transport], for the policies with an [Estimate].
 //

@@ -46,14 +46,14 @@ func (c *call) decide(ctx context.Context, header http.Header) context.Context {
 }
 
 func (d *decision) isDenial() bool {
-	_, denied := nested.Find(d.header)
+	_, denied := nested.FindDenial(d.header)
 	return denied
 }
 
 // copyDenialTo records in an outer interceptor's header that an inner interceptor has denied the call, if it has.
 func (c *call) copyDenialTo(header http.Header) {
-	denial, denied := nested.Find(c.latest.Load().header)
+	denial, denied := nested.FindDenial(c.latest.Load().header)
 	if denied {
-		nested.Record(header, denial)
+		nested.RecordDenial(header, denial)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
 // interceptor limits each call in an [httpfront.Exchange].
@@ -83,7 +83,7 @@ func (i *interceptor) begin(ctx context.Context, method string) (*admission, err
 
 // refuse ends a call that may not continue. It sets the trailer, and returns the call's error.
 func (a *admission) refuse() error {
-	spent.Waive(a.ctx)
+	nested.WaiveCost(a.ctx)
 	a.exchange.End(httpfront.StatusUnknown)
 	if a.ctx.Err() != nil { // whatever has answered then
 		return status.FromContextError(a.ctx.Err()).Err()

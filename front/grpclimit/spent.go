@@ -6,14 +6,14 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/ringlimit/ringlimit/internal/front/spent"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
 // Spent tells the interceptor that the total cost of a call is n. The cost applies to limits with an
 // estimate. The context must be that of the handler or its stream, or be derived from it. The last
 // call before the handler returns wins. Spent does nothing if n is negative or the call holds nothing.
 // It may be called from any goroutine.
-func Spent(ctx context.Context, n int64) { spent.Report(ctx, n) }
+func Spent(ctx context.Context, n int64) { nested.ReportCost(ctx, n) }
 
 // costKey is the key of the metadata in which a handler reports its cost. It is empty if there is none.
 type costKey string

@@ -12,10 +12,8 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -43,7 +41,7 @@ type Exchange struct {
 	// Request sets these.
 	ctx               context.Context
 	copied            *requestCopy // nil if the handler gets the original request
-	cost              *spent.Cost  // nil if nothing is held
+	cost              *nested.Cost // nil if nothing is held
 	earlierCostHeader []string
 
 	// Returned sets these.
@@ -119,7 +117,7 @@ func adoptBodyAndForms(r, copied *http.Request) {
 
 // prepareForCost lets the handler, and nobody else, report the request's cost.
 func (x *Exchange) prepareForCost() {
-	ctx, cost := spent.With(x.limiter.handlerContext(x.ctx, &x.admission))
+	ctx, cost := nested.WithCost(x.limiter.handlerContext(x.ctx, &x.admission))
 	x.cost = cost
 	x.copied.setContext(ctx)
 	x.copied.hideHeader(x.limiter.costHeader)
@@ -153,10 +151,10 @@ func (x *Exchange) Deny(w http.ResponseWriter) {
 // grpc-retry-pushback-ms to the response's headers. It also releases the holds of an HTTP middleware around the
 // framework, which cannot see the denial.
 func (x *Exchange) DenialStatus() *status.Status {
-	spent.Waive(x.checked.Context())
+	nested.WaiveCost(x.checked.Context())
 	problem := x.limiter.gate.Problem(x.err)
 	x.limiter.setPushback(x.header, x.checked, problem, &x.admission.Verdict)
-	return grpcstatus.Of(problem, x.header)
+	return grpcStatusOf(problem, x.header)
 }
 
 // RestoreHeaders undoes the handler's changes to the rate limit headers.
@@ -166,7 +164,7 @@ func (x *Exchange) RestoreHeaders() { x.pinned.Restore(x.header) }
 // response's headers, and restores the rate limit headers.
 func (x *Exchange) Returned() {
 	x.RestoreHeaders()
-	x.denial, x.denied = nested.Find(x.header)
+	x.denial, x.denied = nested.FindDenial(x.header)
 	clientFailed := x.ctx.Err() != nil // a client must not earn a refund by making its request fail
 	if x.copied != nil {
 		x.copied.publish()

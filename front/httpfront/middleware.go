@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/limit"
@@ -63,7 +62,7 @@ type Limiter struct {
 	costHeader string // in canonical form
 
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
-	warnings     applied.Warnings
+	warnings     nested.Warnings
 
 	lostRefunds     gate.LogThrottle
 	unusableCosts   gate.LogThrottle
@@ -128,7 +127,7 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 	}
 	if refund {
 		l.refundAll(ctx, a)
-	} else if inner, denied := nested.Find(header); denied {
+	} else if inner, denied := nested.FindDenial(header); denied {
 		l.refundDenied(ctx, a, inner)
 	}
 	return nil

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
-	"github.com/ringlimit/ringlimit/internal/requests/undo"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -17,7 +16,7 @@ import (
 // admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
 func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *gate.Admission) error {
 	err := l.gate.Admit(w, r, path, a)
-	applied.WarnIfCounted(r.Context(), &a.Request, l.gate.Logger)
+	nested.WarnIfCounted(r.Context(), &a.Request, l.gate.Logger)
 	if a.Named && !l.hasNamedUser.Load() {
 		l.hasNamedUser.Store(true)
 	}
@@ -26,7 +25,7 @@ func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *
 		l.recordDenial(w.Header(), a)
 		return err
 	}
-	nested.Forget(w.Header())
+	nested.ForgetDenial(w.Header())
 	return nil
 }
 
@@ -34,7 +33,7 @@ func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *
 // because setting Cache-Control erases the record.
 func (l *Limiter) recordDenial(h http.Header, a *gate.Admission) {
 	deniedByAddressRule := a.ByAddress && a.Verdict.Rule != nil && a.Verdict.Rule.PerAddress
-	nested.Record(h, nested.Denial{
+	nested.RecordDenial(h, nested.Denial{
 		Key:        a.Key,
 		PerAddress: l.limitsAddresses(a) || deniedByAddressRule,
 		Anonymous:  !a.Named && (l.namesUsers() || l.hasNamedUser.Load()),
@@ -63,7 +62,7 @@ func (l *Limiter) refundDenied(ctx context.Context, a *gate.Admission, inner nes
 		return l.protectsLogin(a, v, inner) || isTooLateToRefund(v, elapsed, a.Waited)
 	}
 	checked, complete := withoutCharges(a.Verdict, keepsCharge)
-	l.refund(undo.Context(ctx, elapsed), a, checked, complete)
+	l.refund(requests.WithUndo(ctx, elapsed), a, checked, complete)
 }
 
 // isSameClient reports whether an inner middleware has denied the client that this middleware has counted.

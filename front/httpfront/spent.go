@@ -5,10 +5,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,26 +15,26 @@ import (
 // it. The last call before the handler returns wins. Spent does nothing if n is negative or the
 // request holds nothing. If the request has limits in code and none has an estimate, Spent logs a
 // warning. It may be called from any goroutine.
-func Spent(r *http.Request, n int64) { spent.Report(r.Context(), n) }
+func Spent(r *http.Request, n int64) { nested.ReportCost(r.Context(), n) }
 
 // handlerContext returns ctx with a record of the request's limit in code, if it has one.
 func (l *Limiter) handlerContext(ctx context.Context, a *gate.Admission) context.Context {
 	if a.Limit == nil {
 		return ctx
 	}
-	return applied.With(ctx, &a.Request, a.Hold != nil, &l.warnings)
+	return nested.WithLimit(ctx, &a.Request, a.Hold != nil, &l.warnings)
 }
 
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
 func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, a *gate.Admission) (refund bool) {
-	ctx, told := spent.With(l.handlerContext(r.Context(), a))
+	ctx, told := nested.WithCost(l.handlerContext(r.Context(), a))
 	name, response := l.costHeader, w.Header()
 	copied := newRequestCopy(r)
 	copied.setContext(ctx)
 	copied.hideHeader(name) // a handler might echo it
 	earlier := headerOrTrailer(response, name)
 	defer func() {
-		inner, denied := nested.Find(response)
+		inner, denied := nested.FindDenial(response)
 		if a.HoldsCharge() {
 			a.SettleCharge(refund || denied && l.refundsAllHeld(a, inner))
 			return
@@ -78,6 +76,6 @@ func headerOrTrailer(response http.Header, name string) []string {
 
 func (l *Limiter) warnOfCost() {
 	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
-		l.gate.Logger.Warn(spent.Unusable, "requests", n, "header", l.costHeader)
+		l.gate.Logger.Warn("ignoring a response's cost header because it is not a non-negative integer", "requests", n, "header", l.costHeader)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/requests/oversize"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -73,7 +73,7 @@ func (c *callerLimits) compile(l limit.CallerLimit, key string) (*rules.CallerRu
 // variantOf compiles l, with the help of a known limit that differs only in its numbers.
 func (c *callerLimits) variantOf(l limit.CallerLimit, now int64) (*variant, error) {
 	fitted := l
-	oversize.Fit(&fitted)
+	requests.FitLimit(&fitted)
 	known := c.find(&fitted)
 	if known == nil {
 		compiled, err := rules.CompileCallerLimit(fitted)

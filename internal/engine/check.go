@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/requests/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -65,7 +64,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 	explained := *req
 	if req.Limit != nil {
 		explained.Limit = new(*req.Limit)
-		oversize.Fit(explained.Limit)
+		requests.FitLimit(explained.Limit)
 	}
 	explanation, err := explain.At(set, &explained, e.now())
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
-	"github.com/ringlimit/ringlimit/internal/requests/undo"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
@@ -36,7 +36,7 @@ func (e *Engine) RefundCharged(ctx context.Context, req limit.Request, checked l
 	}
 	s := e.beginRefund(&req)
 	defer e.release(s)
-	s.terms.Age = undo.Age(ctx)
+	s.terms.Age = requests.UndoAge(ctx)
 	if err := e.match(e.rules(), &req, &s.matches); err != nil {
 		return limit.Verdict{}, err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
-	"github.com/ringlimit/ringlimit/internal/requests/undo"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -198,7 +198,7 @@ func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked 
 		return local.engine.RefundCharged(ctx, req, checked)
 	}
 	keytext.FitRequest(&req)
-	if age := undo.Age(ctx); age > 0 && c.keepCharge(req, &checked, age) {
+	if age := requests.UndoAge(ctx); age > 0 && c.keepCharge(req, &checked, age) {
 		return limit.Verdict{Allowed: true}, nil
 	}
 	defer c.forget(&req)

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/front/checks"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -12,7 +12,7 @@ import (
 // batch has the checks of one CheckBatch. Batches are pooled, because their buffers are several
 // times larger than the messages.
 type batch struct {
-	checks.Batch
+	backend.Batch
 	server *Server
 	bodies []string
 	rules  wire.Numbers // of the results

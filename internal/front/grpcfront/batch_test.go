@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/front/checks"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 )
 
 func TestCheckBatch(t *testing.T) {
@@ -53,7 +53,7 @@ func TestBatchBounds(t *testing.T) {
 		t.Fatalf("%d results, %v", len(got.GetResults()), err)
 	}
 	for i, r := range got.Results {
-		if explained := r.GetVerdict().GetExplanation() != ""; explained != (i < checks.MaxExplained) {
+		if explained := r.GetVerdict().GetExplanation() != ""; explained != (i < backend.MaxExplained) {
 			t.Fatalf("check %d: %v", i, r)
 		}
 	}
@@ -62,7 +62,7 @@ func TestBatchBounds(t *testing.T) {
 	if field, _ := violation(t, err); field != "checks" {
 		t.Errorf("1,001 checks: %v", err)
 	}
-	if got := len(counters.requests()); got != 2*checks.MaxExplained { // once for the size of their explanations, once to decide
+	if got := len(counters.requests()); got != 2*backend.MaxExplained { // once for the size of their explanations, once to decide
 		t.Errorf("%d checks were made", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/files/textfile"
-	"github.com/ringlimit/ringlimit/internal/front/checks"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/contenttype"
@@ -99,7 +99,7 @@ type buffers struct {
 	body     bytes.Buffer
 	decoder  decoder
 	item     decoder // reads one check of a batch
-	batch    checks.Batch
+	batch    backend.Batch
 	response []byte
 
 	middlewareChecks middlewareChecks // of the batch

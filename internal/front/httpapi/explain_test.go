@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/front/checks"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/fronttest"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -56,15 +56,15 @@ func TestWhatCannotBeExplainedIsNotCharged(t *testing.T) {
 func TestExplainInBatch(t *testing.T) {
 	c := fronttest.Limited(t, 3)
 	var list []string
-	for i := range 2 * (checks.MaxExplained + 2) {
+	for i := range 2 * (backend.MaxExplained + 2) {
 		list = append(list, fmt.Sprintf(`{"key":"k%d","explain":%v}`, i, i%2 == 0))
 	}
 	code, body := fronttest.Answer(fronttest.Post(New(config(c)), "/v1/checks", `{"checks":[`+strings.Join(list, ",")+`]}`))
-	if code != 200 || strings.Count(body, `"explain":["k`) != checks.MaxExplained || strings.Contains(body, "k1 after") {
+	if code != 200 || strings.Count(body, `"explain":["k`) != backend.MaxExplained || strings.Contains(body, "k1 after") {
 		t.Errorf("%d %s", code, body)
 	}
 	for i, v := range readAnswers(t, body).Verdicts {
-		beyond := i%2 == 0 && i/2 >= checks.MaxExplained
+		beyond := i%2 == 0 && i/2 >= backend.MaxExplained
 		if (v.Error != nil) != beyond || beyond && (v.Error.Field != "explain" || v.Error.Status != 400) {
 			t.Errorf("%d: %+v", i, v)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/front/checks"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
@@ -93,7 +93,7 @@ func (s *server) reserves(buf *buffers, w http.ResponseWriter, r *http.Request) 
 		requests.MaskIP(&req.Request, s.gate.Identity.Network(req.IP))
 		if err == nil && req.explain {
 			explained++
-			err = cmp.Or(s.mayExplain(r), checks.LimitExplained(explained))
+			err = cmp.Or(s.mayExplain(r), backend.LimitExplained(explained))
 		}
 		entries = append(entries, entry{err, func(ctx context.Context) result { return s.decideReserve(ctx, &req, nil) }})
 	})

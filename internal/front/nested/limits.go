@@ -1,6 +1,4 @@
-// Package applied records in a request's context which limits in code have been applied to it. That reveals two
-// mistakes that no single limit can see: counting a request twice, and reporting a cost that no limit waits for.
-package applied
+package nested
 
 import (
 	"context"
@@ -11,7 +9,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Warnings makes a middleware log each mistake once.
+// Warnings makes a middleware log each of two mistakes once: counting a request twice, and reporting a cost that no limit
+// waits for. No single limit can see them, so a request's context records all its limits in code.
 type Warnings struct {
 	Logger *slog.Logger
 
@@ -43,8 +42,8 @@ func innermost(ctx context.Context) *record {
 	return r
 }
 
-// With returns the context for the handler of req, which must have a Limit. The result is a pointer.
-func With(ctx context.Context, req *limit.Request, holds bool, warnings *Warnings) context.Context {
+// WithLimit returns the context for the handler of req, which must have a Limit. The result is a pointer.
+func WithLimit(ctx context.Context, req *limit.Request, holds bool, warnings *Warnings) context.Context {
 	r := &record{Context: ctx, limit: req.Limit, holds: holds, warnings: warnings, outer: innermost(ctx)}
 	if !req.Peek {
 		r.key = req.Key
@@ -72,9 +71,9 @@ func shareCounters(a, b *limit.CallerLimit) bool {
 	return a.Name == b.Name && a.Shadow == b.Shadow && hasSamePeriod && requests.EffectiveAlgorithm(a) == requests.EffectiveAlgorithm(b)
 }
 
-// WarnIfNoEstimate warns that no limit takes the cost that a handler reports. holders is the number of middlewares
+// warnIfNoEstimate warns that no limit takes the cost that a handler reports. holders is the number of middlewares
 // that hold something for the request, including those that apply rules.
-func WarnIfNoEstimate(ctx context.Context, holders int) {
+func warnIfNoEstimate(ctx context.Context, holders int) {
 	inner := innermost(ctx)
 	for r := inner; r != nil; r = r.outer {
 		if r.limit.Estimate > 0 {

@@ -1,5 +1,4 @@
-// Package checks decides the checks of one batch request, for HTTP and gRPC.
-package checks
+package backend
 
 import (
 	"context"
@@ -9,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/ringlimit/ringlimit/internal/collections/sidebyside"
-	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -102,7 +100,7 @@ func (b *Batch) Explained() iter.Seq[limit.Request] {
 
 // Decide has all checks decided together. If one is to be explained, they are decided one by one:
 // otherwise it would not be known in which order those with the same key are decided.
-func (b *Batch) Decide(ctx context.Context, node backend.Node) {
+func (b *Batch) Decide(ctx context.Context, node Node) {
 	b.decideValid(ctx, node)
 	for len(b.retried) > 0 {
 		b.keepRetried()
@@ -122,7 +120,7 @@ func (b *Batch) keepRetried() {
 	b.retried = nil
 }
 
-func (b *Batch) decideValid(ctx context.Context, node backend.Node) {
+func (b *Batch) decideValid(ctx context.Context, node Node) {
 	if !b.Explains() {
 		node.CheckAll(ctx, b.Valid, func(i int, v *limit.Verdict, err error) {
 			b.decided(i, v, nil, err)

@@ -1,6 +1,4 @@
-// Package oversize handles limits in code whose numbers are larger than their algorithm supports. Such a number often
-// comes from a customer's record, where math.MaxInt64 means "unlimited". An error would deny all of that customer's requests.
-package oversize
+package requests
 
 import (
 	"math/bits"
@@ -9,9 +7,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Fit changes l to the closest limit that is not too large, and gives a leaky bucket the Burst that a rule would have
+// FitLimit changes l to the closest limit that is not too large, and gives a leaky bucket the Burst that a rule would have
 // for its queue. Any other mistake in l remains.
-func Fit(l *limit.CallerLimit) {
+//
+// A number that is larger than its algorithm supports often comes from a customer's record, where math.MaxInt64 means
+// "unlimited". An error would deny all of that customer's requests.
+func FitLimit(l *limit.CallerLimit) {
 	l.Limit = min(l.Limit, limit.MaxLimit)
 	l.NominalLimit = min(l.NominalLimit, limit.MaxLimit)
 	l.Estimate = min(l.Estimate, limit.MaxCost)

@@ -1,7 +1,8 @@
-// Package nested tells a middleware that an inner middleware has denied its request.
+// Package nested lets the middlewares around one handler learn what has happened inside them: a denial by an inner
+// middleware, the cost that the handler reports, and which limits in code the request has passed.
 //
-// The message travels in the response's header map, which all layers share even if other middlewares wrap the
-// writer. A context value would cost every allowed request a copy of the request. The message is stored in the
+// A denial travels in the response's header map, which all layers share even if other middlewares wrap the
+// writer. A context value would cost every allowed request a copy of the request. The denial is stored in the
 // spare capacity of the Cache-Control header, so it is never sent, and a client or backend cannot forge it.
 package nested
 
@@ -34,8 +35,8 @@ const (
 	hiddenValues = 2
 )
 
-// Record stores d in h. It sets the Carrier header to no-store if h lacks it.
-func Record(h http.Header, d Denial) {
+// RecordDenial stores d in h. It sets the Carrier header to no-store if h lacks it.
+func RecordDenial(h http.Header, d Denial) {
 	visible := h[Carrier]
 	if len(visible) == 0 {
 		visible = []string{"no-store"}
@@ -53,8 +54,8 @@ func Record(h http.Header, d Denial) {
 	h[Carrier] = values[:len(visible)]
 }
 
-// Find returns the denial that is recorded in h, if there is one.
-func Find(h http.Header) (d Denial, found bool) {
+// FindDenial returns the denial that is recorded in h, if there is one.
+func FindDenial(h http.Header) (d Denial, found bool) {
 	visible := h[Carrier]
 	hidden := visible[len(visible):cap(visible)]
 	if len(hidden) != hiddenValues {
@@ -67,9 +68,9 @@ func Find(h http.Header) (d Denial, found bool) {
 	return Denial{}, false
 }
 
-// Forget removes the denial from h. A request that is allowed after a denial, for example on a retry, has to count.
-func Forget(h http.Header) {
-	if _, found := Find(h); found {
+// ForgetDenial removes the denial from h. A request that is allowed after a denial, for example on a retry, has to count.
+func ForgetDenial(h http.Header) {
+	if _, found := FindDenial(h); found {
 		h[Carrier] = slices.Clip(h[Carrier])
 	}
 }

@@ -1,4 +1,4 @@
-package oversize
+package requests
 
 import (
 	"math"
@@ -29,7 +29,7 @@ func TestLawEveryNumberFitsAndValidLimitsStay(t *testing.T) {
 			given.Burst = numbers.Draw(t, "burst")
 		}
 		fitted := given
-		Fit(&fitted)
+		FitLimit(&fitted)
 		if err := validate(fitted); err != nil {
 			t.Fatalf("%+v: %v", fitted, err)
 		}
@@ -41,7 +41,7 @@ func TestLawEveryNumberFitsAndValidLimitsStay(t *testing.T) {
 
 func TestAnUnlimitedLeakyBucketGetsAQueue(t *testing.T) {
 	l := limit.CallerLimit{Algorithm: limit.LeakyBucket, Limit: math.MaxInt64, Window: time.Minute}
-	Fit(&l)
+	FitLimit(&l)
 	if err := validate(l); err != nil || l.Burst != limit.MaxLimit-1 {
 		t.Errorf("got %+v and the error %v, want the largest burst", l, err)
 	}
