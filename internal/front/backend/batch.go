@@ -131,14 +131,7 @@ func (b *Batch) decideValid(ctx context.Context, node Node) {
 	sidebyside.Run(len(b.Valid),
 		func(i int) (string, bool) { return b.Valid[i].Key, true },
 		func(i int) {
-			var v limit.Verdict
-			var explanation []byte
-			var err error
-			if b.explain[i] {
-				v, explanation, err = node.CheckExplained(ctx, b.Valid[i])
-			} else {
-				v, err = node.Check(ctx, b.Valid[i])
-			}
+			v, explanation, err := Check(ctx, node, &b.Valid[i], b.explain[i])
 			finishing.Lock()
 			defer finishing.Unlock()
 			b.decided(i, &v, explanation, err)

@@ -56,7 +56,17 @@ type Abilities struct {
 
 // Probe returns the abilities of c. No other code looks for the methods of a checker at run time.
 func Probe(c front.Checker) *Abilities {
-	probed := &Abilities{Checker: c, Local: localOf(c), Acquirer: acquirerOf(c)}
+	probed := &Abilities{Checker: c, Local: NoLocal{}}
+	if c, ok := c.(Hider); ok { // the checker's own methods take precedence
+		probed.Local = viaHider{c}
+		probed.Acquirer = viaHider{c}
+	}
+	if c, ok := c.(Local); ok {
+		probed.Local = c
+	}
+	if c, ok := c.(wait.Acquirer); ok {
+		probed.Acquirer = c
+	}
 	if c, ok := c.(ChargeRefunder); ok {
 		probed.RefundCharged = c.RefundCharged
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -46,26 +45,6 @@ func (h Hidden) hiddenAcquirer() wait.Acquirer { return h.acquirer }
 type Hider interface {
 	hiddenLocal() Local
 	hiddenAcquirer() wait.Acquirer
-}
-
-func localOf(c front.Checker) Local {
-	switch c := c.(type) {
-	case Local:
-		return c
-	case Hider:
-		return viaHider{c}
-	}
-	return NoLocal{}
-}
-
-func acquirerOf(c front.Checker) wait.Acquirer {
-	switch c := c.(type) {
-	case wait.Acquirer:
-		return c
-	case Hider:
-		return viaHider{c}
-	}
-	return nil
 }
 
 // viaHider finds the hidden parts anew for each call, because a wrapper may get or replace its node later.

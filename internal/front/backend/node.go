@@ -48,3 +48,25 @@ type Node interface {
 	// ResetWith resets a client or descriptors. It searches only if req.Search is set.
 	ResetWith(ctx context.Context, req ResetRequest) (limit.ResetResult, error)
 }
+
+// Check has n decide a request. The explanation is nil unless explain is set.
+func Check(ctx context.Context, n Node, req *limit.Request, explain bool) (v limit.Verdict, explanation []byte, err error) {
+	if explain {
+		return n.CheckExplained(ctx, *req)
+	}
+	v, err = n.Check(ctx, *req)
+	return v, nil, err
+}
+
+// Reserve is like [Check] for [Node.Reserve]. It first explains a peek, so that nothing is held if the request cannot be explained.
+func Reserve(ctx context.Context, n Node, req *limit.Request, explain bool) (h *limit.Hold, v limit.Verdict, explanation []byte, err error) {
+	if explain {
+		peek := *req
+		peek.Peek = true
+		if _, explanation, err = n.CheckExplained(ctx, peek); err != nil {
+			return nil, v, nil, err
+		}
+	}
+	h, v, err = n.Reserve(ctx, *req)
+	return h, v, explanation, err
+}

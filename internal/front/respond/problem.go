@@ -84,3 +84,12 @@ func ForGateway(p *front.Problem) *front.Problem {
 	refusal.Title = http.StatusText(refusal.Status)
 	return &refusal
 }
+
+// RefundFailure returns the error of a refund, which may be nil, as a client should get it. An unknown error means
+// that the refund was not sent because the node is about to stop, so it gets status 503 instead of 500.
+func RefundFailure(err error) error {
+	if err != nil && ProblemOf(err).Status == http.StatusInternalServerError {
+		return front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
+	}
+	return err
+}
