@@ -71,7 +71,7 @@ func (b *batch) read(ask string) (err error) {
 // appendResult appends the result of one check.
 func (b *batch) appendResult(out []byte, _ int, v *limit.Verdict, explanation []byte, err error) []byte {
 	if err != nil {
-		return wire.AppendResultError(out, (*wire.Error)(b.server.failure(err)))
+		return wire.AppendResultError(out, b.server.failure(err))
 	}
 	return wire.AppendResult(out, v, explanation, b.server.cfg.Now(), &b.rules)
 }

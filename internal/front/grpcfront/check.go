@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/ringlimit/ringlimit/front"
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
@@ -56,20 +56,12 @@ func (s *Server) check(ctx context.Context, ask string) (wire.Final, error) {
 	if err := s.readCheck(ask, &c); err != nil {
 		return nil, err
 	}
-	v, explanation, err := s.answer(ctx, &c)
+	v, explanation, err := backend.Check(ctx, s.cfg.Checker, &c.Request, c.Explain)
 	if err != nil {
 		return nil, err
 	}
 	out := wire.AppendVerdict(make([]byte, 0, verdictBytes), &v, s.cfg.Now(), nil)
 	return wire.AppendExplanation(out, explanation), nil
-}
-
-func (s *Server) answer(ctx context.Context, c *wire.Check) (v limit.Verdict, explanation []byte, err error) {
-	if c.Explain {
-		return s.cfg.Checker.CheckExplained(ctx, c.Request)
-	}
-	v, err = s.cfg.Checker.Check(ctx, c.Request)
-	return v, nil, err
 }
 
 func (s *Server) refund(ctx context.Context, ask string) (wire.Final, error) {
@@ -84,47 +76,35 @@ func (s *Server) refund(ctx context.Context, ask string) (wire.Final, error) {
 	return wire.AppendVerdict(make([]byte, 0, verdictBytes), &v, s.cfg.Now(), nil), nil
 }
 
-// refundRequest returns the code Unavailable if the refund was not sent, because then the node
-// is about to stop.
-func (s *Server) refundRequest(ctx context.Context, c *wire.Check) (v limit.Verdict, err error) {
+// refundRequest trusts the client about which limits have charged the check.
+func (s *Server) refundRequest(ctx context.Context, c *wire.Check) (limit.Verdict, error) {
 	if c.Only == nil {
-		v, err = s.cfg.Checker.Refund(ctx, c.Request)
-	} else {
-		v, err = s.refundPartially(ctx, c)
+		v, err := s.cfg.Checker.Refund(ctx, c.Request)
+		return v, respond.RefundFailure(err)
 	}
-	if err != nil && respond.ProblemOf(err).Status == http.StatusInternalServerError {
-		err = front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
-	}
-	return v, err
-}
-
-// refundPartially trusts the client about which limits have charged the check.
-func (s *Server) refundPartially(ctx context.Context, c *wire.Check) (limit.Verdict, error) {
 	charged := make([]limit.Verdict, len(c.Only))
 	for i, r := range c.Only {
 		charged[i] = limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: r.Public()}
 	}
-	return s.cfg.Checker.RefundCharged(ctx, c.Request, limit.Combine(charged))
+	v, err := s.cfg.Checker.RefundCharged(ctx, c.Request, limit.Combine(charged))
+	return v, respond.RefundFailure(err)
 }
-
-// failure is the error that a client gets instead of a verdict.
-type failure wire.Error
 
 // failure translates an error as [respond.ProblemOf] does. It logs errors whose text the client
 // does not see.
-func (s *Server) failure(err error) *failure {
+func (s *Server) failure(err error) *wire.Error {
 	_, refund := errors.AsType[*limit.RefundError](err)
 	switch {
 	case refund: // in any case, also if the context ended
 	case errors.Is(err, context.Canceled):
-		return &failure{Code: codes.Canceled, Message: "the call was cancelled before it was decided"}
+		return &wire.Error{Code: codes.Canceled, Message: "the call was cancelled before it was decided"}
 	case errors.Is(err, context.DeadlineExceeded):
-		return &failure{Code: codes.DeadlineExceeded, Message: "the call ended before it was decided"}
+		return &wire.Error{Code: codes.DeadlineExceeded, Message: "the call ended before it was decided"}
 	case errors.Is(err, requests.ErrNoHold):
-		return &failure{Code: codes.NotFound, Message: requests.ErrNoHold.Error()}
+		return &wire.Error{Code: codes.NotFound, Message: requests.ErrNoHold.Error()}
 	}
 	p := respond.ProblemOf(err)
-	f := &failure{
+	f := &wire.Error{
 		Code:    codes.Internal, // the texts below may quote the client, and were cut
 		Message: strings.ToValidUTF8(p.Detail, "\uFFFD"),
 		Field:   strings.ToValidUTF8(p.Field, "\uFFFD"),
@@ -148,8 +128,9 @@ func (s *Server) failure(err error) *failure {
 	return f
 }
 
-// status returns the error of a whole call.
-func (f *failure) status() error {
+// status is like failure, for an error that ends a whole call.
+func (s *Server) status(err error) error {
+	f := s.failure(err)
 	st := status.New(f.Code, f.Message)
 	if f.Code != codes.InvalidArgument {
 		return st.Err()

@@ -141,7 +141,7 @@ func (f *frame) handleVerdict(i int, v *limit.Verdict, err error) { f.reply(f.in
 // may have other checks to decide.
 func (f *frame) reply(call int, v *limit.Verdict, err error) {
 	if err != nil {
-		f.stream.replies.addError(f, call, (*wire.Error)(f.stream.server.failure(err)))
+		f.stream.replies.addError(f, call, f.stream.server.failure(err))
 		return
 	}
 	f.stream.replies.add(f, call, v, wire.Held{})

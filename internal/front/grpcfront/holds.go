@@ -3,6 +3,7 @@ package grpcfront
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
 
@@ -12,15 +13,7 @@ func (s *Server) reserve(ctx context.Context, ask string) (wire.Final, error) {
 	if err = s.complete(&c, err); err != nil {
 		return nil, err
 	}
-	var explanation []byte
-	if c.Explain { // first, for what cannot be explained is not counted
-		peek := c.Request
-		peek.Peek = true
-		if _, explanation, err = s.cfg.Checker.CheckExplained(ctx, peek); err != nil {
-			return nil, err
-		}
-	}
-	h, v, err := s.cfg.Checker.Reserve(ctx, c.Request)
+	h, v, explanation, err := backend.Reserve(ctx, s.cfg.Checker, &c.Request, c.Explain)
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func (s *Server) authorizeStream(ctx context.Context) (*permit, error) {
 		select {
 		case <-time.After(leaveWithin):
 			reason := cmp.Or[error](s.Allow(ctx, access.Check), errPermissionsChanged)
-			err := s.failure(reason).status()
+			err := s.status(reason)
 			p.expired.Store(&err)
 			abortStream(ctx, err)
 		case <-ctx.Done():

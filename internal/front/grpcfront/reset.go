@@ -3,26 +3,11 @@ package grpcfront
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
-	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 )
-
-const resetsName = "ringlimit.v1.Resets"
-
-func (s *Server) resetsService() *grpc.ServiceDesc {
-	return &grpc.ServiceDesc{
-		ServiceName: resetsName,
-		HandlerType: (*any)(nil),
-		Methods:     []grpc.MethodDesc{s.unary(resetsName, "Reset", access.Refund, s.reset)},
-		Metadata:    ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
-	}
-}
 
 func (s *Server) reset(ctx context.Context, ask string) (wire.Final, error) {
 	r, err := wire.ReadReset(ask)

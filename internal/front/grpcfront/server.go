@@ -161,13 +161,7 @@ func New(cfg Config) *Server {
 	s := &Server{cfg: cfg, dataConns: dataConns, health: health.NewServer()}
 	s.grpc = grpc.NewServer(append([]grpc.ServerOption{grpc.Creds(dataConns)}, s.cfg.options()...)...)
 	s.guarded = grpcguard.New(s.grpc, grpcguard.Config{Codec: dataconn.Codec(wire.Codec()), MaxBytes: wire.MaxBatchBytes})
-	s.guarded.RegisterService(s.service(), s)
-	s.guarded.RegisterService(s.holdsService(), s)
-	s.guarded.RegisterService(s.resetsService(), s)
-	s.guarded.RegisterService(s.usageService(), s)
-	if !cfg.OmitsWaiting {
-		s.guarded.RegisterService(s.waitingService(), s)
-	}
+	s.registerServices()
 	public := publicServices{grpcguard.Public(s.grpc), s.grpc}
 	healthpb.RegisterHealthServer(public, s.health)
 	reflection.Register(public)
@@ -237,46 +231,61 @@ func (s *Server) Stop(ctx context.Context) {
 const (
 	serviceName = "ringlimit.v1.RateLimiter"
 	holdsName   = "ringlimit.v1.Holds"
+	resetsName  = "ringlimit.v1.Resets"
+	usageName   = "ringlimit.v1.Usage"
+	waitingName = "ringlimit.v1.Waiting"
 )
 
-// service describes the service like the generated code, but leaves the messages encoded. See
-// package wire.
-func (s *Server) service() *grpc.ServiceDesc {
-	return &grpc.ServiceDesc{
-		ServiceName: serviceName,
-		HandlerType: (*any)(nil),
-		Methods: []grpc.MethodDesc{
-			s.unary(serviceName, "Check", access.Check, s.check),
-			s.unary(serviceName, "CheckBatch", access.Check, s.checkBatch),
-			s.unary(serviceName, "Refund", access.Refund, s.refund),
-		},
-		Streams: []grpc.StreamDesc{{
-			StreamName:    "CheckStream",
-			Handler:       func(_ any, stream grpc.ServerStream) error { return s.checkStream(stream) },
-			ServerStreams: true,
-			ClientStreams: true,
-		}},
-		Metadata: ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
+func (s *Server) registerServices() {
+	checkStream := grpc.StreamDesc{
+		StreamName:    "CheckStream",
+		Handler:       func(_ any, stream grpc.ServerStream) error { return s.checkStream(stream) },
+		ServerStreams: true,
+		ClientStreams: true,
+	}
+	s.register(serviceName, []unaryMethod{
+		{"Check", access.Check, s.check},
+		{"CheckBatch", access.Check, s.checkBatch},
+		{"Refund", access.Refund, s.refund},
+	}, checkStream)
+	s.register(holdsName, []unaryMethod{
+		{"Reserve", access.Check, s.reserve},
+		{"Settle", access.Check, s.settle},
+		{"Renew", access.Check, s.renew},
+	})
+	s.register(resetsName, []unaryMethod{{"Reset", access.Refund, s.reset}})
+	s.register(usageName, []unaryMethod{{"GetUsage", access.Check, s.usage}})
+	if !s.cfg.OmitsWaiting {
+		// On a stream, an open request would make the node look silent, and its caller could not cancel it.
+		s.register(waitingName, []unaryMethod{
+			{"Acquire", access.Check, s.acquire},
+			{"Pause", access.Check, s.pause},
+		})
 	}
 }
 
-func (s *Server) holdsService() *grpc.ServiceDesc {
-	return &grpc.ServiceDesc{
-		ServiceName: holdsName,
+// register adds a service like the generated code, but leaves the messages encoded. See package wire.
+func (s *Server) register(service string, methods []unaryMethod, streams ...grpc.StreamDesc) {
+	desc := &grpc.ServiceDesc{
+		ServiceName: service,
 		HandlerType: (*any)(nil),
-		Methods: []grpc.MethodDesc{
-			s.unary(holdsName, "Reserve", access.Check, s.reserve),
-			s.unary(holdsName, "Settle", access.Check, s.settle),
-			s.unary(holdsName, "Renew", access.Check, s.renew),
-		},
-		Metadata: ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
+		Streams:     streams,
+		Metadata:    ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
 	}
+	for _, m := range methods {
+		desc.Methods = append(desc.Methods, s.unary(service, m))
+	}
+	s.guarded.RegisterService(desc, s)
 }
 
 // unaryMethod answers one encoded message with another.
-type unaryMethod func(ctx context.Context, ask string) (wire.Final, error)
+type unaryMethod struct {
+	name   string
+	needed access.Right
+	answer func(ctx context.Context, ask string) (wire.Final, error)
+}
 
-func (s *Server) unary(service, name string, needed access.Right, m unaryMethod) grpc.MethodDesc {
+func (s *Server) unary(service string, m unaryMethod) grpc.MethodDesc {
 	answer := func(ctx context.Context, ask any) (any, error) {
 		if deadline, ok := ctx.Deadline(); ok {
 			ctx = admission.AnswerBy(ctx, deadline)
@@ -284,21 +293,21 @@ func (s *Server) unary(service, name string, needed access.Right, m unaryMethod)
 		s.calls.begin()
 		defer s.calls.end()
 		if ctx.Err() != nil { // while the message was received: the client has given up
-			return nil, s.failure(ctx.Err()).status()
+			return nil, s.status(ctx.Err())
 		}
-		out, err := m(ctx, string(*ask.(*wire.In)))
+		out, err := m.answer(ctx, string(*ask.(*wire.In)))
 		if err != nil {
-			return nil, s.failure(err).status()
+			return nil, s.status(err)
 		}
 		return &out, nil
 	}
-	info := &grpc.UnaryServerInfo{Server: s, FullMethod: "/" + service + "/" + name}
+	info := &grpc.UnaryServerInfo{Server: s, FullMethod: "/" + service + "/" + m.name}
 	return grpc.MethodDesc{
-		MethodName: name,
+		MethodName: m.name,
 		Handler: func(_ any, ctx context.Context, read func(any) error, interceptor grpc.UnaryServerInterceptor) (any, error) {
 			admission.GrowStack()
-			if err := s.Allow(ctx, needed); err != nil {
-				return nil, s.failure(err).status()
+			if err := s.Allow(ctx, m.needed); err != nil {
+				return nil, s.status(err)
 			}
 			var ask wire.In
 			if err := read(&ask); err != nil {

@@ -33,11 +33,11 @@ func (s *Server) checkStream(in grpc.ServerStream) error {
 	// The token comes first, so that a client learns of a wrong token from any node that it reaches.
 	permit, err := s.authorizeStream(in.Context())
 	if err != nil {
-		return s.failure(err).status()
+		return s.status(err)
 	}
 	defer permit.release()
 	if err := s.cfg.Ready(); err != nil {
-		return s.failure(front.NewProblem(http.StatusServiceUnavailable, "", "the node is not accepting new streams: "+err.Error())).status()
+		return s.status(front.NewProblem(http.StatusServiceUnavailable, "", "the node is not accepting new streams: "+err.Error()))
 	}
 	s.calls.begin()
 	defer s.calls.end()
@@ -98,7 +98,7 @@ func (s *stream) read(text string) error {
 	s.session.heard.Store(true)
 	f := s.server.frames.get(s)
 	if err := f.parse(text); err != nil {
-		return s.server.failure(err).status()
+		return s.server.status(err)
 	}
 	if err := s.enqueue(f); err != nil {
 		return err

@@ -4,30 +4,10 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc"
-
-	ringlimitv1 "github.com/ringlimit/ringlimit/api/ringlimit/v1"
-	"github.com/ringlimit/ringlimit/internal/front/access"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
 	"github.com/ringlimit/ringlimit/limit"
 )
-
-const waitingName = "ringlimit.v1.Waiting"
-
-// waitingService has only unary calls. On a stream, an open request would make the node look silent, and its caller
-// could not cancel it.
-func (s *Server) waitingService() *grpc.ServiceDesc {
-	return &grpc.ServiceDesc{
-		ServiceName: waitingName,
-		HandlerType: (*any)(nil),
-		Methods: []grpc.MethodDesc{
-			s.unary(waitingName, "Acquire", access.Check, s.acquire),
-			s.unary(waitingName, "Pause", access.Check, s.pause),
-		},
-		Metadata: ringlimitv1.File_ringlimit_v1_ratelimiter_proto.Path(),
-	}
-}
 
 func (s *Server) acquire(ctx context.Context, ask string) (wire.Final, error) {
 	a, checks, err := wire.ReadAcquire(ask)

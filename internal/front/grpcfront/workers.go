@@ -53,18 +53,20 @@ func newWorkers() *workers {
 	return w
 }
 
-// add queues the calls of a frame. It does not wait; the caller limits their number.
+// add queues the calls of a frame. It does not wait; the caller limits their number. The lock keeps workers from
+// beginning the frame's checks, which may end with its reuse, while add still reads it.
 func (w *workers) add(f *frame) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.head == len(w.queue) {
-		w.queue, w.head = w.queue[:0], 0
-	}
 	if f.refunds < len(f.calls) {
-		w.queue = append(w.queue, task{f, allChecks})
+		w.push(task{f, allChecks})
 	}
 	if f.refunds > 0 {
-		w.addRefunds(f)
+		for i := range f.calls {
+			if f.calls[i].Refund {
+				w.push(task{f, i})
+			}
+		}
 	}
 	w.wake()
 }
@@ -73,21 +75,16 @@ func (w *workers) add(f *frame) {
 func (w *workers) addOne(t task) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.push(t)
+	w.wake()
+}
+
+// push appends a task to the queue. w.mu is held.
+func (w *workers) push(t task) {
 	if w.head == len(w.queue) {
 		w.queue, w.head = w.queue[:0], 0
 	}
 	w.queue = append(w.queue, t)
-	w.wake()
-}
-
-// addRefunds reads the frame before a worker can begin its checks, which may end with its
-// reuse: w.mu is held.
-func (w *workers) addRefunds(f *frame) {
-	for i := range f.calls {
-		if f.calls[i].Refund {
-			w.queue = append(w.queue, task{f, i})
-		}
-	}
 }
 
 // wake wakes or starts a worker if there is a task. w.mu is held.
