@@ -12,28 +12,25 @@ import (
 
 const maxChecks = 1000
 
-func (s *server) checks(w http.ResponseWriter, r *http.Request) {
-	buf := s.getBuffers()
-	defer s.putBuffers(buf)
+func (s *server) checks(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	defer buf.middlewareChecks.release()
 	buf.overloaded = false
 	err := buf.readList(w, r, "checks", func() { s.readBatchItem(buf) })
 	if err == nil && buf.batch.Explains() {
 		err = s.mayExplain(r)
 	}
-	if err == nil {
-		buf.batch.Decide(buf.middlewareChecks.context(r.Context()), s.Checker)
-		err = r.Context().Err()
-	}
 	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
+		return err
+	}
+	buf.batch.Decide(buf.middlewareChecks.context(r.Context()), s.Checker)
+	if err := r.Context().Err(); err != nil {
+		return err
 	}
 	if buf.overloaded {
 		w.Header().Set(limitheaders.OverloadedHeader, "1")
 	}
 	buf.response = s.appendResults(buf.response[:0], buf)
-	s.writeJSON(w, http.StatusOK, buf.response)
+	return nil
 }
 
 // readList reads a body such as {"checks":[…]}, and calls readItem with each entry in buf.item. A body that is not
@@ -63,29 +60,18 @@ func (buf *buffers) readList(w http.ResponseWriter, r *http.Request, field strin
 }
 
 func (buf *buffers) readItems(field string, readItem func()) error {
-	list := buf.decoder.json
-	if list.PeekKind() != '[' {
-		return buf.decoder.notList(field)
-	}
-	if _, err := list.ReadToken(); err != nil {
-		return errSyntax(err)
-	}
-	for count := 0; list.PeekKind() != ']'; count++ {
-		raw, err := list.ReadValue()
+	return buf.decoder.list(field, func(i int) error {
+		raw, err := buf.decoder.json.ReadValue()
 		if err != nil {
 			return errSyntax(err)
 		}
-		if count == maxChecks {
+		if i == maxChecks {
 			return errLongBatch(field)
 		}
-		end := int(list.InputOffset())
-		buf.item.reset(raw, buf.decoder.text[end-len(raw):end])
+		buf.item.reset(raw, buf.decoder.textOf(raw))
 		readItem()
-	}
-	if _, err := list.ReadToken(); err != nil {
-		return errSyntax(err)
-	}
-	return nil
+		return nil
+	})
 }
 
 func errMissingList(field string) error {

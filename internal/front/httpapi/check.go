@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -25,27 +24,15 @@ const (
 	checkFields      = plainCheckFields | fieldResponse | fieldEstimate | fieldTTL
 )
 
-func (s *server) check(w http.ResponseWriter, r *http.Request) {
-	buf := s.getBuffers()
-	defer s.putBuffers(buf)
+func (s *server) check(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	req, err := s.readCheck(buf, w, r, checkFields)
-	switch {
-	case err != nil:
-	case req.response:
-		err = s.answerMiddleware(r.Context(), buf, &req)
-	default:
-		err = s.answerPlain(r.Context(), buf, &req)
-	}
 	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
+		return err
 	}
-	s.writeJSON(w, http.StatusOK, buf.response)
-}
-
-// answerPlain decides a request that does not set "response", and leaves the decision in buf.response.
-func (s *server) answerPlain(ctx context.Context, buf *buffers, req *checkRequest) error {
-	v, explanation, err := s.answer(ctx, req)
+	if req.response {
+		return s.answerMiddleware(r.Context(), buf, &req)
+	}
+	v, explanation, err := backend.Check(r.Context(), s.Checker, &req.Request, req.explain)
 	if err != nil {
 		return err
 	}
@@ -66,15 +53,6 @@ func (s *server) readCheck(buf *buffers, w http.ResponseWriter, r *http.Request,
 	}
 	requests.MaskIP(&req.Request, s.gate.Identity.Network(req.IP))
 	return req, err
-}
-
-// answer has a check decided by the Checker, or by the Explainer.
-func (s *server) answer(ctx context.Context, req *checkRequest) (v limit.Verdict, explanation []byte, err error) {
-	if req.explain {
-		return s.Checker.CheckExplained(ctx, req.Request)
-	}
-	v, err = s.Checker.Check(ctx, req.Request)
-	return v, nil, err
 }
 
 func appendVerdict(b []byte, v *limit.Verdict, explanation []byte, now time.Time) []byte {
@@ -115,9 +93,6 @@ func (s *server) newBuffers() *buffers {
 	buf.batch.Retry = buf.middlewareChecks.retry
 	return buf
 }
-
-// getBuffers returns buffers, to be given back with putBuffers.
-func (s *server) getBuffers() *buffers { return s.pool.Get().(*buffers) }
 
 // putBuffers drops large buffers, so that one batch does not occupy memory for ever.
 func (s *server) putBuffers(buf *buffers) {

@@ -27,7 +27,7 @@ func (d *decoder) check(what string, fields fieldSet) (checkRequest, error) {
 	seen, err := d.fields(what, fields, func(f fieldSet) error {
 		if f == fieldKey && d.json.PeekKind() == jsontext.KindNull { // response may follow, and make the key optional
 			nullKey = true
-			return d.skipNull()
+			return d.skipToken()
 		}
 		return d.value(f, &req)
 	})

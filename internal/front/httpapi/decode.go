@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -60,8 +61,8 @@ func (d *decoder) object(what string, member func(name []byte) error) error {
 		}
 		return &limit.InputError{Field: what, Problem: fmt.Sprintf("is %s; it must be a JSON object", describe(raw))}
 	}
-	if _, err := d.json.ReadToken(); err != nil {
-		return errSyntax(err)
+	if err := d.skipToken(); err != nil {
+		return err
 	}
 	for d.json.PeekKind() != '}' {
 		name, err := d.json.ReadValue()
@@ -75,10 +76,37 @@ func (d *decoder) object(what string, member func(name []byte) error) error {
 			return err
 		}
 	}
+	return d.skipToken()
+}
+
+// list reads a list. entry reads the value with the index that it gets.
+func (d *decoder) list(name string, entry func(i int) error) error {
+	if d.json.PeekKind() != '[' {
+		return d.notList(name)
+	}
+	if err := d.skipToken(); err != nil {
+		return err
+	}
+	for i := 0; d.json.PeekKind() != ']'; i++ {
+		if err := entry(i); err != nil {
+			return err
+		}
+	}
+	return d.skipToken()
+}
+
+// skipToken reads a bracket, a brace or null.
+func (d *decoder) skipToken() error {
 	if _, err := d.json.ReadToken(); err != nil {
 		return errSyntax(err)
 	}
 	return nil
+}
+
+// textOf returns the value that was just read as a part of d.text.
+func (d *decoder) textOf(raw jsontext.Value) string {
+	end := int(d.json.InputOffset())
+	return d.text[end-len(raw) : end]
 }
 
 // notList reads a value that should have been a list, and returns an error unless the value is empty.
@@ -116,8 +144,7 @@ func (d *decoder) string(name string) (string, error) {
 		return "", err
 	}
 	if bytes.IndexByte(raw, '\\') < 0 { // no escapes; the decoder has checked that it is UTF-8
-		end := int(d.json.InputOffset())
-		return d.text[end-len(raw)+1 : end-1], nil
+		return d.textOf(raw)[1 : len(raw)-1], nil
 	}
 	text, err := jsontext.AppendUnquote(nil, raw)
 	if err != nil {
@@ -168,7 +195,7 @@ func (d *decoder) attributes() (map[string]string, error) {
 			return errDuplicate(path)
 		}
 		if d.json.PeekKind() == jsontext.KindNull {
-			return d.skipNull()
+			return d.skipToken()
 		}
 		value, err := d.string(path)
 		attributes[key] = value
@@ -178,26 +205,24 @@ func (d *decoder) attributes() (map[string]string, error) {
 
 // strings reads a list with at most that many strings.
 func (d *decoder) strings(name string, most int) (list []string, err error) {
-	if d.json.PeekKind() != '[' {
-		return nil, d.notList(name)
-	}
-	if _, err := d.json.ReadToken(); err != nil {
-		return nil, errSyntax(err)
-	}
-	for d.json.PeekKind() != ']' {
-		text, err := d.string(fmt.Sprintf("%s[%d]", name, len(list)))
-		if err != nil {
-			return nil, err
+	err = d.list(name, func(i int) error {
+		text, err := d.string(fmt.Sprintf("%s[%d]", name, i))
+		if err == nil && i == most {
+			return &limit.InputError{Field: name, Problem: fmt.Sprintf("has too many entries; at most %d are allowed", most)}
 		}
 		list = append(list, text)
-		if len(list) > most {
-			return nil, &limit.InputError{Field: name, Problem: fmt.Sprintf("has too many entries; at most %d are allowed", most)}
-		}
-	}
-	if _, err := d.json.ReadToken(); err != nil {
+		return err
+	})
+	return list, err
+}
+
+// callerLimit reads the limit that a request brings along.
+func (d *decoder) callerLimit() (*limit.CallerLimit, error) {
+	raw, err := d.json.ReadValue()
+	if err != nil {
 		return nil, errSyntax(err)
 	}
-	return list, nil
+	return d.limits.Parse(d.textOf(raw))
 }
 
 // scalar reads a value of the given kind, and returns it as written.
@@ -218,10 +243,7 @@ func errExtraData() error {
 }
 
 func errWrongKind(name string, raw jsontext.Value) error {
-	right, ok := expectedValue(name)
-	if !ok {
-		right = "a string"
-	}
+	right := cmp.Or(expectedValue(name), aString)
 	return &limit.InputError{Field: name, Problem: fmt.Sprintf("is %s; it must be %s", describe(raw), right)}
 }
 
@@ -246,7 +268,8 @@ func errSyntax(err error) error {
 	}
 	field := fieldPath(syntax.JSONPointer)
 	problem := fmt.Sprintf("is not valid JSON at byte %d: %v", syntax.ByteOffset, syntax.Err)
-	if right, ok := expectedValue(field); ok {
+	right := expectedValue(field)
+	if right != "" {
 		problem += "; it must be " + right
 	}
 	return &limit.InputError{Field: field, Problem: problem}

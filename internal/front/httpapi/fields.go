@@ -37,91 +37,57 @@ const (
 	fieldReadable
 )
 
-func fieldOf(name []byte) fieldSet {
-	switch string(name) {
-	case "key":
-		return fieldKey
-	case "client":
-		return fieldClient
-	case "route":
-		return fieldRoute
-	case "cost":
-		return fieldCost
-	case "tier":
-		return fieldTier
-	case "ip":
-		return fieldIP
-	case "attributes":
-		return fieldAttributes
-	case "peek":
-		return fieldPeek
-	case "explain":
-		return fieldExplain
-	case "secret":
-		return fieldSecret
-	case "readable":
-		return fieldReadable
-	case "claimed":
-		return fieldClaimed
-	case "preflight":
-		return fieldPreflight
-	case "unverified_ip":
-		return fieldUnverifiedIP
-	case "limit":
-		return fieldLimit
-	case "estimate":
-		return fieldEstimate
-	case "ttl_s":
-		return fieldTTL
-	case "rule":
-		return fieldRule
-	case "domain":
-		return fieldDomain
-	case "descriptors":
-		return fieldDescriptors
-	case "response":
-		return fieldResponse
-	case "literal":
-		return fieldLiteral
-	case "only":
-		return fieldOnly
-	}
-	return 0
-}
-
 const (
-	costSyntax = "a plain integer from 1 to 9007199254740991"
-	ttlSyntax  = "a plain integer from 1 to 86400"
+	aString = "a string"
+	aBool   = "true or false"
+	aCost   = "a plain integer from 1 to 9007199254740991"
+	aList   = "a list of strings"
 )
 
-// expectedValue says for an error what a field must be.
-func expectedValue(name string) (string, bool) {
-	switch fieldOf([]byte(name)) {
-	case fieldKey, fieldClient, fieldRoute, fieldTier, fieldIP, fieldRule, fieldDomain:
-		return "a string", true
-	case fieldCost, fieldEstimate:
-		return costSyntax, true
-	case fieldTTL:
-		return ttlSyntax, true
-	case fieldDescriptors, fieldOnly:
-		return "a list of strings", true
-	case fieldPeek, fieldExplain, fieldSecret, fieldReadable, fieldClaimed, fieldResponse, fieldLiteral, fieldPreflight, fieldUnverifiedIP:
-		return "true or false", true
-	case fieldAttributes:
-		return "an object of strings", true
-	}
+// knownFields has each field's bit, and what an error says that its value must be.
+var knownFields = map[string]struct {
+	bit      fieldSet
+	expected string
+}{
+	"key":           {fieldKey, aString},
+	"route":         {fieldRoute, aString},
+	"cost":          {fieldCost, aCost},
+	"tier":          {fieldTier, aString},
+	"ip":            {fieldIP, aString},
+	"attributes":    {fieldAttributes, "an object of strings"},
+	"peek":          {fieldPeek, aBool},
+	"explain":       {fieldExplain, aBool},
+	"secret":        {fieldSecret, aBool},
+	"claimed":       {fieldClaimed, aBool},
+	"limit":         {fieldLimit, ""}, // package limitjson words its errors
+	"estimate":      {fieldEstimate, aCost},
+	"ttl_s":         {fieldTTL, "a plain integer from 1 to 86400"},
+	"rule":          {fieldRule, aString},
+	"domain":        {fieldDomain, aString},
+	"descriptors":   {fieldDescriptors, aList},
+	"response":      {fieldResponse, aBool},
+	"literal":       {fieldLiteral, aBool},
+	"preflight":     {fieldPreflight, aBool},
+	"only":          {fieldOnly, aList},
+	"client":        {fieldClient, aString},
+	"unverified_ip": {fieldUnverifiedIP, aBool},
+	"readable":      {fieldReadable, aBool},
+}
+
+// expectedValue says for an error what a field must be. It returns "" if that is not known.
+func expectedValue(name string) string {
 	switch name {
 	case "checks", "reserves", "settles", "waiters", "holds":
-		return "a list of " + name, true
+		return "a list of " + name
 	}
-	return "", false
+	return knownFields[name].expected
 }
 
 // fields reads an object that may have each of the given fields once, and returns those that it has.
 // It does not call value for an optional field that is null.
 func (d *decoder) fields(what string, fields fieldSet, value func(fieldSet) error) (seen fieldSet, err error) {
 	err = d.object(what, func(name []byte) error {
-		f := fieldOf(name)
+		f := knownFields[string(name)].bit
 		switch {
 		case f&fields == 0:
 			return errUnknownField(name, fields)
@@ -130,7 +96,7 @@ func (d *decoder) fields(what string, fields fieldSet, value func(fieldSet) erro
 		}
 		seen |= f
 		if d.json.PeekKind() == jsontext.KindNull && f&fields.required() == 0 {
-			return d.skipNull()
+			return d.skipToken()
 		}
 		return value(f)
 	})
@@ -143,13 +109,6 @@ func (s fieldSet) required() fieldSet {
 		return 0 // descriptors may take the place of the key
 	}
 	return s & fieldKey
-}
-
-func (d *decoder) skipNull() error {
-	if _, err := d.json.ReadToken(); err != nil {
-		return errSyntax(err)
-	}
-	return nil
 }
 
 func errUnknownField(name []byte, fields fieldSet) error {

@@ -33,22 +33,6 @@ type renewRequest struct {
 	TTLS  *int64  `json:"ttl_s"`
 }
 
-// holdCall is a call about holds. It leaves the body of its response in buf.response.
-type holdCall func(buf *buffers, w http.ResponseWriter, r *http.Request) error
-
-// keeping returns the handler of a call about holds.
-func (s *server) keeping(call holdCall) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		buf := s.getBuffers()
-		defer s.putBuffers(buf)
-		if err := call(buf, w, r); err != nil {
-			s.gate.Problem(err).Write(w)
-			return
-		}
-		s.writeJSON(w, http.StatusOK, buf.response)
-	}
-}
-
 func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	req, err := s.readCheck(buf, w, r, reserveFields)
 	if err != nil {
@@ -64,16 +48,7 @@ func (s *server) reserve(buf *buffers, w http.ResponseWriter, r *http.Request) e
 
 // decideReserve appends the JSON of its result to b.
 func (s *server) decideReserve(ctx context.Context, req *checkRequest, b []byte) result {
-	var explanation []byte
-	if req.explain { // first, and by a peek: what cannot be explained is not held
-		peek := req.Request
-		peek.Peek = true
-		var err error
-		if _, explanation, err = s.Checker.CheckExplained(ctx, peek); err != nil {
-			return result{err: err}
-		}
-	}
-	hold, v, err := s.Checker.Reserve(ctx, req.Request)
+	hold, v, explanation, err := backend.Reserve(ctx, s.Checker, &req.Request, req.explain)
 	if err != nil {
 		return result{err: err}
 	}

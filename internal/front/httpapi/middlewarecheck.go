@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	queuing "github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/limit"
@@ -29,9 +30,9 @@ func (s *server) answerMiddleware(ctx context.Context, buf *buffers, req *checkR
 	c := newMiddlewareCheck(req)
 	defer c.release()
 	ctx = queuing.FromGateway(ctx)
-	v, explanation, err := s.answer(ctx, &c.checkRequest)
+	v, explanation, err := backend.Check(ctx, s.Checker, &c.Request, c.explain)
 	if c.retry(err) {
-		v, explanation, err = s.answer(ctx, &c.checkRequest)
+		v, explanation, err = backend.Check(ctx, s.Checker, &c.Request, c.explain)
 	}
 	b, err := s.appendMiddlewareDecision(buf.response[:0], &buf.recorder, &c, &v, explanation, err)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
@@ -16,46 +15,31 @@ import (
 // maxRefundedRules is how many rules the field "only" of a refund may name.
 const maxRefundedRules = 1000
 
-func (s *server) refund(w http.ResponseWriter, r *http.Request) {
-	buf := s.getBuffers()
-	defer s.putBuffers(buf)
+func (s *server) refund(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	req, err := s.readCheck(buf, w, r, refundFields)
 	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
+		return err
 	}
-	v, err := s.refundCost(r.Context(), &req)
+	v, err := s.refundRequest(r.Context(), &req)
 	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
+		return respond.RefundFailure(err)
 	}
 	buf.response = appendVerdict(buf.response[:0], &v, nil, s.gate.Now())
-	s.writeJSON(w, http.StatusOK, buf.response)
+	return nil
 }
 
-// refundCost returns status 503 if the refund was not sent, because then the node is about to
-// stop. For a refund that may be lost see respond.ProblemOf.
-func (s *server) refundCost(ctx context.Context, req *checkRequest) (v limit.Verdict, err error) {
+// refundRequest trusts the caller about which limits have charged the check.
+func (s *server) refundRequest(ctx context.Context, req *checkRequest) (limit.Verdict, error) {
 	if req.only == nil {
-		v, err = s.Checker.Refund(ctx, req.Request)
-	} else {
-		v, err = s.refundOnly(ctx, req.Request, req.only)
+		return s.Checker.Refund(ctx, req.Request)
 	}
-	if err != nil && respond.ProblemOf(err).Status == http.StatusInternalServerError {
-		err = front.NewProblem(http.StatusServiceUnavailable, "", "the refund was not sent")
-	}
-	return v, err
-}
-
-// refundOnly refunds the limits with the given names. It trusts the caller that a check has charged them.
-func (s *server) refundOnly(ctx context.Context, req limit.Request, names []string) (limit.Verdict, error) {
 	// The first entry stands for the limits that were not charged. Without it, the Go client would refund all limits.
 	limits := []limit.Verdict{{Rule: &limit.Rule{Shadow: true}}}
-	for _, name := range names {
+	for _, name := range req.only {
 		rule := &algorithm.Rule{Name: name, Tier: verdicts.AnyTier}
 		limits = append(limits, limit.Verdict{Allowed: true, Source: limit.SourceOwner, Rule: rule.Public()})
 	}
-	return s.Checker.RefundCharged(ctx, req, limit.Combine(limits))
+	return s.Checker.RefundCharged(ctx, req.Request, limit.Combine(limits))
 }
 
 // only reads the field "only". An empty list is refused, because it could be meant as all rules or as none.

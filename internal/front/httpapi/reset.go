@@ -27,27 +27,16 @@ type clearedLimit struct {
 	Tier string `json:"tier,omitzero"`
 }
 
-func (s *server) reset(w http.ResponseWriter, r *http.Request) {
-	body, err := s.answerReset(w, r)
-	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
-	}
-	s.writeJSON(w, http.StatusOK, body)
-}
-
-func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	buf := s.getBuffers()
-	defer s.putBuffers(buf)
+func (s *server) reset(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	req, err := buf.readReset(w, r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	requests.MaskIP(&req.Client, s.gate.Identity.Network(req.Client.IP))
 	req.Search = asksForSearch(r)
 	result, err := backend.Reset(r.Context(), s.Checker, req)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	response := resetResponse{
 		Rules: result.Rules, UnreachedNodes: result.UnreachedNodes, UnreachedRegions: result.UnreachedRegions,
@@ -56,7 +45,8 @@ func (s *server) answerReset(w http.ResponseWriter, r *http.Request) ([]byte, er
 	for _, l := range result.Cleared {
 		response.Cleared = append(response.Cleared, clearedLimit(l))
 	}
-	return json.Marshal(response)
+	buf.response, err = json.Marshal(response)
+	return err
 }
 
 func (buf *buffers) readReset(w http.ResponseWriter, r *http.Request) (*backend.ResetRequest, error) {

@@ -40,18 +40,18 @@ func New(cfg Config) http.Handler {
 	post, get := []string{http.MethodPost}, []string{http.MethodGet, http.MethodHead}
 	probe := []string{http.MethodGet, http.MethodHead, http.MethodOptions} // HAProxy probes with OPTIONS by default
 	s.endpoints = map[string]endpoint{
-		"/v1/check":    {post, access.Check, s.check},
-		"/v1/refund":   {post, access.Refund, s.refund},
-		"/v1/reset":    {post, access.Refund, s.reset},
-		"/v1/checks":   {post, access.Check, s.checks},
-		"/v1/usage":    {post, access.Check, s.usage},
-		"/v1/reserve":  {post, access.Check, s.keeping(s.reserve)},
-		"/v1/settle":   {post, access.Check, s.keeping(s.settle)},
-		"/v1/renew":    {post, access.Check, s.keeping(s.renew)},
-		"/v1/reserves": {post, access.Check, s.keeping(s.reserves)},
-		"/v1/settles":  {post, access.Check, s.keeping(s.settles)},
-		"/v1/acquire":  {post, access.Check, s.keeping(s.acquire)},
-		"/v1/pause":    {post, access.Check, s.keeping(s.pause)},
+		"/v1/check":    {post, access.Check, s.jsonHandler(s.check)},
+		"/v1/refund":   {post, access.Refund, s.jsonHandler(s.refund)},
+		"/v1/reset":    {post, access.Refund, s.jsonHandler(s.reset)},
+		"/v1/checks":   {post, access.Check, s.jsonHandler(s.checks)},
+		"/v1/usage":    {post, access.Check, s.jsonHandler(s.usage)},
+		"/v1/reserve":  {post, access.Check, s.jsonHandler(s.reserve)},
+		"/v1/settle":   {post, access.Check, s.jsonHandler(s.settle)},
+		"/v1/renew":    {post, access.Check, s.jsonHandler(s.renew)},
+		"/v1/reserves": {post, access.Check, s.jsonHandler(s.reserves)},
+		"/v1/settles":  {post, access.Check, s.jsonHandler(s.settles)},
+		"/v1/acquire":  {post, access.Check, s.jsonHandler(s.acquire)},
+		"/v1/pause":    {post, access.Check, s.jsonHandler(s.pause)},
 		"/livez":       {probe, 0, s.livez},
 		"/readyz":      {probe, 0, s.readyz},
 
@@ -62,6 +62,19 @@ func New(cfg Config) http.Handler {
 		gate.AuthorizePath + "/": {nil, access.Check, s.authorize},
 	}
 	return s
+}
+
+// jsonHandler returns the handler of a call that leaves the body of its response in buf.response.
+func (s *server) jsonHandler(call func(buf *buffers, w http.ResponseWriter, r *http.Request) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		buf := s.pool.Get().(*buffers)
+		defer s.putBuffers(buf)
+		if err := call(buf, w, r); err != nil {
+			s.gate.Problem(err).Write(w)
+			return
+		}
+		s.writeJSON(w, http.StatusOK, buf.response)
+	}
 }
 
 // ServeHTTP looks up the path as it is. A ServeMux would redirect paths that it considers

@@ -38,25 +38,14 @@ type limitUsage struct {
 	By           string `json:"by,omitzero"`
 }
 
-func (s *server) usage(w http.ResponseWriter, r *http.Request) {
-	body, err := s.answerUsage(w, r)
-	if err != nil {
-		s.gate.Problem(err).Write(w)
-		return
-	}
-	s.writeJSON(w, http.StatusOK, body)
-}
-
-func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	buf := s.getBuffers()
-	defer s.putBuffers(buf)
+func (s *server) usage(buf *buffers, w http.ResponseWriter, r *http.Request) error {
 	req, err := s.readCheck(buf, w, r, usageFields)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	usage, err := s.readUsage(r, req.Request)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	response := usageResponse{
 		Exempt: usage.Exempt, Blocked: usage.Blocked, BlockedUntil: timeText(usage.BlockedUntil),
@@ -68,7 +57,8 @@ func (s *server) answerUsage(w http.ResponseWriter, r *http.Request) ([]byte, er
 	for _, l := range usage.OtherTiers {
 		response.OtherTiers = append(response.OtherTiers, limitUsageOf(l))
 	}
-	return json.Marshal(response)
+	buf.response, err = json.Marshal(response)
+	return err
 }
 
 func (s *server) readUsage(r *http.Request, req limit.Request) (limit.Usage, error) {
