@@ -2,11 +2,11 @@ package caddylimit
 
 import (
 	"context"
-	"errors"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringlimit/ringlimit/client"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -20,17 +20,9 @@ type closedIfRefused struct {
 // Check implements front.Checker.
 func (c closedIfRefused) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	v, err := c.Client.Check(ctx, req)
-	if !isRefusal(err) {
+	if !requests.IsRefused(err) {
 		return v, err
 	}
 	c.refused.Inc()
 	return limit.Verdict{Reason: limit.Unavailable}, nil
-}
-
-func isRefusal(err error) bool {
-	_, ok := errors.AsType[interface {
-		error
-		Refused()
-	}](err)
-	return ok
 }

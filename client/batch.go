@@ -103,7 +103,7 @@ func newChecks(reqs []limit.Request) *checks {
 // of them are dry runs, which an outage does not fail.
 func (b *checks) leaveToShadows(ctx context.Context, reqs []limit.Request, err error) bool {
 	isEnforced := func(i int) bool { return !requests.IsShadow(&reqs[i]) }
-	if !isOutage(err) || ctx.Err() != nil || len(b.sent) == 0 || slices.ContainsFunc(b.sent, isEnforced) {
+	if !requests.IsOutage(err) || ctx.Err() != nil || len(b.sent) == 0 || slices.ContainsFunc(b.sent, isEnforced) {
 		return false
 	}
 	for _, i := range b.sent {

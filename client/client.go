@@ -123,7 +123,7 @@ func New(cfg Config) (*Client, error) {
 	c.hidden = backend.Hide(backend.NoLocal{}, acquirer{c})
 	c.waiting = wait.Loop{Acquirer: acquirer{c}, Sleep: c.sleep, MostOpen: wait.MostOpen}
 	if !cfg.FailFast {
-		c.waiting.SitsOut = wait.IsOutage
+		c.waiting.SitsOut = requests.IsOutage
 	}
 	c.wg.Go(func() { c.holds.run(c.ctx) })
 	c.wg.Go(c.keepPulse)

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/requests"
@@ -13,21 +12,9 @@ import (
 // has answered. That request is allowed, and its entry in Limits has the reason Unavailable. A refused token stays
 // an error, because the dry run would otherwise count nothing without anybody noticing.
 func (c *Client) allowUnanswered(ctx context.Context, req *limit.Request, v limit.Verdict, err error) (limit.Verdict, error) {
-	if err == nil || !requests.IsShadow(req) || !isOutage(err) || ctx.Err() != nil || c.cfg.FailFast {
+	if err == nil || !requests.IsShadow(req) || !requests.IsOutage(err) || ctx.Err() != nil || c.cfg.FailFast {
 		return v, err
 	}
 	rule := &algorithm.Rule{Tier: limit.CallerTier, Name: req.Limit.Name, Shadow: true}
 	return limit.Combine([]limit.Verdict{{Rule: rule.Public(), Reason: limit.Unavailable}}), nil
-}
-
-// isOutage reports whether an error means that the nodes are unreachable, slow or overloaded.
-func isOutage(err error) bool {
-	if _, refused := errors.AsType[refusedError](err); refused || errors.Is(err, ErrClosed) {
-		return false
-	}
-	temporary, ok := errors.AsType[interface {
-		error
-		Unavailable() bool
-	}](err)
-	return ok && temporary.Unavailable()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -67,4 +68,4 @@ func newLoop(b *backend.Abilities) *wait.Loop {
 }
 
 // isTemporary reports whether a request that has failed with err may succeed a moment later.
-func isTemporary(err error) bool { return wait.IsOutage(err) && !errors.Is(err, node.ErrLeft) }
+func isTemporary(err error) bool { return requests.IsOutage(err) && !errors.Is(err, node.ErrLeft) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -28,7 +29,7 @@ func TestClientsWaitersAndTheirHoldsOutliveANode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, s *served) {
-				loop := wait.Loop{Acquirer: backend.Probe(s.client).Acquirer, SitsOut: wait.IsOutage}
+				loop := wait.Loop{Acquirer: backend.Probe(s.client).Acquirer, SitsOut: requests.IsOutage}
 				answers := make(chan wait.Answer, 2*clientKeys)
 				for i := range 2 * clientKeys {
 					go func() {

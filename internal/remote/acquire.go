@@ -34,7 +34,7 @@ func (c *Checker) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, erro
 	}
 	// Servers that shed a request are there, and will serve the waiter in its turn.
 	fallsBack := w.FallsBack && !front.IsOverloaded(err) || requests.AreShadows(w.Checks)
-	if !fallsBack || !isUnanswered(err) || ctx.Err() != nil {
+	if !fallsBack || !requests.IsUnavailable(err) || ctx.Err() != nil {
 		return answer, err
 	}
 	c.beginOutage(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -23,7 +24,7 @@ func modelCall() wait.Waiter {
 }
 
 func (f *fixture) wait(w wait.Waiter) (wait.Answer, error) {
-	loop := wait.Loop{Acquirer: f.Checker, SitsOut: wait.IsOutage}
+	loop := wait.Loop{Acquirer: f.Checker, SitsOut: requests.IsOutage}
 	return loop.Wait(f.t.Context(), w)
 }
 

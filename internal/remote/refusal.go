@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -33,12 +34,12 @@ func (c *Checker) Refusal(ctx context.Context, declared *limit.CallerLimit) erro
 		c.refusal = nil
 		return nil
 	}
-	for _, refuses := range []func(error) bool{refusesToken, IsOutdated, RefusesLimits} { // the last one prevails
+	for _, refuses := range []func(error) bool{requests.IsRefused, IsOutdated, RefusesLimits} { // the last one prevails
 		if i := slices.IndexFunc(errs, refuses); i >= 0 {
 			c.refusal = errs[i]
 		}
 	}
-	if refusesToken(c.refusal) && slices.ContainsFunc(errs, acceptsToken) {
+	if requests.IsRefused(c.refusal) && slices.ContainsFunc(errs, acceptsToken) {
 		c.refusal = nil
 	}
 	return c.refusal
@@ -76,7 +77,7 @@ func peekUntilReached(ctx context.Context, c *client.Client, req limit.Request) 
 	for {
 		_, err := c.Check(ctx, req)
 		// A peek that began after the deadline would look like one that a server has accepted and not answered.
-		if !errors.Is(err, client.ErrUnavailable) || refusesToken(err) || time.Until(deadline) < 5*peekEvery {
+		if !errors.Is(err, client.ErrUnavailable) || requests.IsRefused(err) || time.Until(deadline) < 5*peekEvery {
 			return err
 		}
 		if timing.Sleep(ctx, peekEvery) != nil {
@@ -95,14 +96,6 @@ func RefusesLimits(err error) bool {
 func IsOutdated(err error) bool {
 	refusal, ok := errors.AsType[*client.NodeError](err)
 	return ok && refusal.Code == codes.Unimplemented
-}
-
-func refusesToken(err error) bool {
-	_, ok := errors.AsType[interface {
-		error
-		Refused()
-	}](err)
-	return ok
 }
 
 // acceptsToken reports whether the error comes from a server that is connected, but overloaded or too slow.

@@ -4,7 +4,6 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -105,7 +104,7 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 		c.denials.learn(sent, now(), &keys, &req, &v)
 		return v, nil
 	}
-	if !isUnanswered(err) || ctx.Err() != nil {
+	if !requests.IsUnavailable(err) || ctx.Err() != nil {
 		return v, err
 	}
 	c.beginOutage(err)
@@ -124,15 +123,6 @@ func (c *Checker) askServers(ctx context.Context, req limit.Request) (limit.Verd
 	req.Holds = new(limit.Holds)
 	v, err := c.client.Check(ctx, req)
 	return callers.Collect(c.denials.forgetOnSettle(&req, req.Holds.Hold()), v, err)
-}
-
-// isUnanswered reports whether an error means that no server has decided a valid request.
-func isUnanswered(err error) bool {
-	temporary, ok := errors.AsType[interface {
-		error
-		Unavailable() bool
-	}](err)
-	return ok && temporary.Unavailable()
 }
 
 // decideLocally applies on_failure. cause says why no server has answered.
@@ -160,7 +150,7 @@ func (c *Checker) allowsUncounted(cause error) bool {
 	switch {
 	case front.IsOverloaded(cause):
 		return false
-	case refusesToken(cause): // unlike an outage, this does not end by itself
+	case requests.IsRefused(cause): // unlike an outage, this does not end by itself
 		return c.cfg.OnFailure == limit.FailAllow
 	}
 	return c.cfg.OnFailure != limit.FailDeny

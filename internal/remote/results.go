@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -15,9 +16,9 @@ func (c *Checker) countResult(ctx context.Context, err error) {
 	case err == nil:
 		c.cfg.Metrics.Asked(metrics.Answered)
 	case errors.Is(ctx.Err(), context.Canceled):
-	case refusesToken(err), IsOutdated(err), refusesValidLimit(err):
+	case requests.IsRefused(err), IsOutdated(err), refusesValidLimit(err):
 		c.cfg.Metrics.Asked(metrics.Rejected)
-	case isUnanswered(err), ctx.Err() != nil:
+	case requests.IsUnavailable(err), ctx.Err() != nil:
 		c.cfg.Metrics.Asked(metrics.Unanswered)
 	}
 }

@@ -83,19 +83,6 @@ func (l *Loop) Admit(ctx context.Context, req limit.Request) error {
 	return err
 }
 
-// IsOutage reports whether a request that has failed with err may succeed a moment later.
-func IsOutage(err error) bool {
-	_, isRefused := errors.AsType[interface {
-		error
-		Refused()
-	}](err)
-	failure, ok := errors.AsType[interface {
-		error
-		Unavailable() bool
-	}](err)
-	return ok && failure.Unavailable() && !isRefused
-}
-
 // untilDecided returns an answer that is allowed or final.
 func (l *Loop) untilDecided(ctx context.Context, c *caller) (last Answer, _ error) {
 	l.join(c)

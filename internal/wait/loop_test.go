@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -26,7 +27,7 @@ func (outage) Unavailable() bool { return true }
 
 func TestACallerKeepsItsTicketThroughAnOutage(t *testing.T) {
 	var sent []string
-	loop := &Loop{SitsOut: IsOutage, Sleep: func(context.Context, time.Duration) error { return nil }}
+	loop := &Loop{SitsOut: requests.IsOutage, Sleep: func(context.Context, time.Duration) error { return nil }}
 	loop.Acquirer = acquirerFunc(func(_ context.Context, w Waiter) (Answer, error) {
 		sent = append(sent, fmt.Sprintf("%s/%v", w.Ticket, w.IsOpen))
 		switch len(sent) {
@@ -45,7 +46,7 @@ func TestACallerKeepsItsTicketThroughAnOutage(t *testing.T) {
 
 func TestADeadlineInAnOutageNamesTheCause(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
-		loop := &Loop{SitsOut: IsOutage, Acquirer: acquirerFunc(func(context.Context, Waiter) (Answer, error) { return Answer{}, outage{} })}
+		loop := &Loop{SitsOut: requests.IsOutage, Acquirer: acquirerFunc(func(context.Context, Waiter) (Answer, error) { return Answer{}, outage{} })}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		err := loop.Admit(ctx, limit.Request{Key: "k"})

@@ -21,7 +21,7 @@ import (
 //   - 404 for [requests.ErrNoHold]
 //   - 424 for a *[limit.RefundError], because clients do not retry after that status
 //   - 503 with Overloaded set if [front.IsOverloaded] is true
-//   - 503 if the context ended, or if the error has an Unavailable method that returns true
+//   - 503 if the context ended, or if [requests.IsUnavailable] is true
 //   - 500 for any other error, without its text, which may contain internal details
 func ProblemOf(err error) *front.Problem {
 	if problem, ok := errors.AsType[*front.Problem](err); ok {
@@ -42,17 +42,10 @@ func ProblemOf(err error) *front.Problem {
 		return NewOverloadProblem("the rate limiter is too busy to decide the request")
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "the request ended before it was decided")
-	}
-	if u, ok := errors.AsType[unavailable](err); ok && u.Unavailable() {
+	case requests.IsUnavailable(err):
 		return front.NewProblem(http.StatusServiceUnavailable, "", "no node could be reached to decide the request")
 	}
 	return front.NewProblem(http.StatusInternalServerError, "", "the request could not be decided")
-}
-
-// unavailable is implemented by errors of a Checker that may not occur at another time or node.
-type unavailable interface {
-	error
-	Unavailable() bool
 }
 
 // BadRequestIfUnidentified returns p, unless p.Unidentified is set. It then returns a problem with status 400, and removes

@@ -15,3 +15,10 @@ func MaxWait(left time.Duration) time.Duration {
 
 // MaxOpenBytes is the largest request that a server keeps open for a waiter, because the request stays in memory that long.
 const MaxOpenBytes = 16 << 10
+
+// The default and maximum time for which a node keeps a hold that its caller neither settles nor
+// renews.
+const (
+	DefaultHoldTTL = time.Minute
+	MaxHoldTTL     = 24 * time.Hour
+)
