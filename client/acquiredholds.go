@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/internal/transport/wire"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -84,10 +85,7 @@ func (hs *holds) disown(s *session, number uint64) {
 // resumptions returns the requests that have another node hold what a waiter holds by its verdict. The requests for
 // concurrency limits are returned separately.
 func resumptions(w *wait.Waiter, v *limit.Verdict) (units, slots []limit.Request) {
-	limits := slices.Clone(v.Limits())
-	if limits == nil {
-		limits = []limit.Verdict{*v}
-	}
+	limits := slices.Clone(verdicts.Limits(v))
 	for _, check := range w.Checks {
 		if check.Limit == nil {
 			if check.Cost == 0 && w.Cost > 0 {

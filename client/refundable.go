@@ -7,6 +7,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -42,10 +43,7 @@ func (c *Client) holdsRefundable(ctx context.Context, req limit.Request) (bool, 
 	if err != nil {
 		return false, err
 	}
-	limits := v.Limits()
-	if limits == nil {
-		limits = []limit.Verdict{v}
-	}
+	limits := verdicts.Limits(&v)
 	needsHold := func(l limit.Verdict) bool { return !l.Rule.Shadow && !algorithm.RuleOf(l.Rule).Holds() }
 	return !slices.ContainsFunc(limits, forbidsHold) && slices.ContainsFunc(limits, needsHold), nil
 }

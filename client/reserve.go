@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -117,10 +118,7 @@ func resumption(req *limit.Request, v *limit.Verdict) limit.Request {
 	if req.Cost > 0 {
 		return again
 	}
-	limits := v.Limits()
-	if limits == nil {
-		limits = []limit.Verdict{*v}
-	}
+	limits := verdicts.Limits(v)
 	var held int64 // a guess may have got less than it asked for
 	for i := range limits {
 		l := &limits[i]

@@ -41,22 +41,17 @@ func (g *Group) validate() error {
 		return errors.New("limiter: the group is empty; pass at least one policy to Group")
 	}
 	for i, p := range g.policies {
+		isSame := func(other *Policy) bool { return requests.ShareCounters(&p.limit, &other.limit) }
 		switch {
 		case p == nil:
 			return fmt.Errorf("limiter: policy %d of the group is nil", i+1)
 		case p.limiter != g.limiter:
 			return fmt.Errorf("limiter: the limit %q belongs to another Limiter than its group", p.limit.Name)
-		case slices.ContainsFunc(g.policies[:i], p.sharesCountersWith):
+		case slices.ContainsFunc(g.policies[:i], isSame):
 			return fmt.Errorf("limiter: the limit %q is in the group twice", p.limit.Name)
 		}
 	}
 	return nil
-}
-
-func (p *Policy) sharesCountersWith(other *Policy) bool {
-	a, b := &p.limit, &other.limit
-	hasSamePeriod := a.Window == b.Window && a.Calendar == b.Calendar
-	return a.Name == b.Name && a.Shadow == b.Shadow && hasSamePeriod && requests.EffectiveAlgorithm(a) == requests.EffectiveAlgorithm(b)
 }
 
 // A WaitOption changes how a call waits for a [Group].

@@ -60,3 +60,9 @@ func EffectiveAlgorithm(l *limit.CallerLimit) limit.Algorithm {
 	}
 	return limit.SlidingWindow
 }
+
+// ShareCounters reports whether two limits in code count a client in the same counter.
+func ShareCounters(a, b *limit.CallerLimit) bool {
+	hasSamePeriod := a.Window == b.Window && a.Calendar == b.Calendar
+	return a.Name == b.Name && a.Shadow == b.Shadow && hasSamePeriod && EffectiveAlgorithm(a) == EffectiveAlgorithm(b)
+}

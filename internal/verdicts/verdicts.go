@@ -74,3 +74,11 @@ func wasCharged(v *limit.Verdict) bool {
 func refundable(v *limit.Verdict) bool {
 	return wasCharged(v) && v.Held == 0 && v.Rule.Algorithm != limit.Concurrency
 }
+
+// Limits is like [limit.Verdict.Limits], but returns the verdict itself if it has no list of limits.
+func Limits(v *limit.Verdict) []limit.Verdict {
+	if limits := v.Limits(); limits != nil {
+		return limits
+	}
+	return []limit.Verdict{*v}
+}

@@ -35,7 +35,7 @@ func TurnOf(req *limit.Request, v *limit.Verdict, sent, answered time.Time) Turn
 		return Turn{}
 	}
 	var queue limit.Verdict
-	for _, l := range limitsOf(v) {
+	for _, l := range verdicts.Limits(v) {
 		if l.Rule == nil || l.Held > 0 || algorithm.RuleOf(l.Rule).Holds() { // the next request would run without a hold
 			return Turn{}
 		}
@@ -54,14 +54,6 @@ func TurnOf(req *limit.Request, v *limit.Verdict, sent, answered time.Time) Turn
 		doubt:  answered.Sub(sent),
 		price:  price{rule: algorithm.RuleOf(queue.Rule), cost: requests.Units(req), length: length, exact: exact},
 	}
-}
-
-// limitsOf returns the verdict of each limit, even if there is only one.
-func limitsOf(v *limit.Verdict) []limit.Verdict {
-	if limits := v.Limits(); limits != nil {
-		return limits
-	}
-	return []limit.Verdict{*v}
 }
 
 // isSameRule compares rules by value, because the Go client may have several copies of one rule.

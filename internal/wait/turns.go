@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
+	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -74,7 +75,7 @@ func (ts *Turns) Take(ctx context.Context, req *limit.Request, check CheckFunc, 
 	peek.Peek = true
 	peek.MaxDelay = 0
 	v, err := check(ctx, peek)
-	if err != nil || slices.ContainsFunc(limitsOf(&v), forbidsSpareTurn) {
+	if err != nil || slices.ContainsFunc(verdicts.Limits(&v), forbidsSpareTurn) {
 		return v, turn, false
 	}
 	answered := now()
@@ -105,7 +106,7 @@ func (ts *Turns) has(key turnKey, req *limit.Request, now time.Time) bool {
 func (ts *Turns) take(key turnKey, req *limit.Request, peeked *limit.Verdict, now time.Time) (turn Turn, ok bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	limits := limitsOf(peeked)
+	limits := verdicts.Limits(peeked)
 	turns := slices.DeleteFunc(ts.spare[key], func(t Turn) bool {
 		queue := slices.IndexFunc(limits, func(l limit.Verdict) bool { return isSameRule(algorithm.RuleOf(l.Rule), t.price.rule) })
 		return queue < 0 || !t.isIn(&limits[queue], now)

@@ -54,13 +54,10 @@ func (d *decoder) only() ([]string, error) {
 // appendRuleKinds adds the fields "per_address" and "delayed" to the decision at the end of b. They tell middleware in
 // another process which limits keep counting if an inner middleware denies the request.
 func appendRuleKinds(b []byte, v *limit.Verdict) []byte {
-	limits := v.Limits()
-	if limits == nil {
-		if v.Rule == nil {
-			return b
-		}
-		limits = []limit.Verdict{*v}
+	if v.Rule == nil && v.Limits() == nil {
+		return b
 	}
+	limits := verdicts.Limits(v)
 	b = append(b[:len(b)-1], `,"per_address":`...)
 	b = appendRuleNames(b, limits, func(l limit.Verdict) bool { return l.Rule.PerAddress })
 	if v.Delay > 0 {

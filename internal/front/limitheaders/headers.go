@@ -102,10 +102,7 @@ const (
 // formatHeaders returns a value for each of the names, or "" if the header is absent. The values are parts of one
 // string, so that they cost one allocation.
 func formatHeaders(v *limit.Verdict, now time.Time) [len(names)]string {
-	limits := v.Limits()
-	if limits == nil {
-		limits = []limit.Verdict{*v}
-	}
+	limits := verdicts.Limits(v)
 	var few [4]string
 	policies := PolicyNames(few[:0], limits)
 

@@ -57,18 +57,13 @@ func WarnIfCounted(ctx context.Context, req *limit.Request, log *slog.Logger) {
 		return
 	}
 	for r := innermost(ctx); r != nil; r = r.outer {
-		if r.key == req.Key && shareCounters(r.limit, req.Limit) {
+		if r.key == req.Key && requests.ShareCounters(r.limit, req.Limit) {
 			r.warnings.countedTwice.Do(func() {
 				log.Warn("a request is counted twice under one name; apply the limit once, or give each limit its own name", "limit", r.limit.Name)
 			})
 			return
 		}
 	}
-}
-
-func shareCounters(a, b *limit.CallerLimit) bool {
-	hasSamePeriod := a.Window == b.Window && a.Calendar == b.Calendar
-	return a.Name == b.Name && a.Shadow == b.Shadow && hasSamePeriod && requests.EffectiveAlgorithm(a) == requests.EffectiveAlgorithm(b)
 }
 
 // warnIfNoEstimate warns that no limit takes the cost that a handler reports. holders is the number of middlewares
