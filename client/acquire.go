@@ -98,13 +98,10 @@ func (c *Client) sendAcquisition(ctx context.Context, a *acquisition) (wire.Acqu
 	if a.IsOpen {
 		timeout += wait.LongestOpen
 	}
-	timely, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	defer context.AfterFunc(c.ctx, cancel)()
 	pick := func() *node { return c.nodeFor(&a.Waiter) }
-	message, st, err := c.callPicked(timely, acquireMethod, pick, a.messageFor)
+	message, st, err := c.callPicked(ctx, timeout, acquireMethod, pick, a.messageFor)
 	if err != nil {
-		return wire.Acquired{}, contextError(ctx, err)
+		return wire.Acquired{}, err
 	}
 	if st.Code() != codes.OK {
 		return wire.Acquired{}, cmp.Or(ctx.Err(), c.acquisitionError(ctx, a, st))

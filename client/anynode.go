@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -16,43 +17,40 @@ import (
 
 // callAnyNode sends one call to any node, outside the streams, and returns the response.
 func (c *Client) callAnyNode(ctx context.Context, method string, ask wire.Out) (string, error) {
-	c.awaitThaw(ctx)
-	timely, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
-	defer cancel()
-	defer context.AfterFunc(c.ctx, cancel)()
-	answer, st, err := c.callUnary(timely, method, ask)
-	if err != nil {
-		return "", contextError(ctx, err)
+	answer, st, err := c.callUnary(ctx, method, ask)
+	if err == nil && st.Code() != codes.OK {
+		err = cmp.Or(ctx.Err(), anyNodeError(st))
 	}
-	if st.Code() != codes.OK {
-		return "", cmp.Or(ctx.Err(), anyNodeError(st))
-	}
-	return string(answer), nil
+	return string(answer), err
 }
 
 // callUnary sends a call to a node that is up, and returns the call's status. If the connection ends before the
 // call is sent, as when its node shuts down, callUnary tries again. The error says why no node got the call.
 func (c *Client) callUnary(ctx context.Context, method string, ask wire.Out) (wire.In, *status.Status, error) {
-	return c.callPicked(ctx, method, c.pick, func(*node) wire.Out { return ask })
+	c.awaitThaw(ctx)
+	return c.callPicked(ctx, c.cfg.Timeout, method, c.pick, func(*node) wire.Out { return ask })
 }
 
 // callPicked is callUnary for a call that chooses its node, and whose message depends on that node.
-func (c *Client) callPicked(ctx context.Context, method string, pick func() *node, messageFor func(*node) wire.Out) (wire.In, *status.Status, error) {
+func (c *Client) callPicked(ctx context.Context, timeout time.Duration, method string, pick func() *node, messageFor func(*node) wire.Out) (wire.In, *status.Status, error) {
+	timely, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	defer context.AfterFunc(c.ctx, cancel)()
 	for {
-		n, cc, err := c.connection(ctx, pick)
+		n, cc, err := c.connection(timely, pick)
 		if err != nil {
-			return "", nil, err
+			return "", nil, contextError(ctx, err)
 		}
 		ask := messageFor(n)
 		var answer wire.In
 		var receiver peer.Peer // gRPC fills it in only if it has begun to send the call
-		st := status.Convert(cc.Invoke(ctx, method, &ask, &answer, grpc.Peer(&receiver)))
+		st := status.Convert(cc.Invoke(timely, method, &ask, &answer, grpc.Peer(&receiver)))
 		n.conn.put(cc)
 		if st.Code() != codes.Unavailable || receiver.Addr != nil {
 			return answer, st, nil
 		}
-		if c.sleep(ctx, lookAgain) != nil {
-			return "", nil, c.nobody()
+		if c.sleep(timely, lookAgain) != nil {
+			return "", nil, contextError(ctx, c.nobody())
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -54,17 +55,23 @@ func (c *Client) CheckBatch(ctx context.Context, reqs []limit.Request) ([]Result
 	return b.results, nil
 }
 
+const batchMethod = "/ringlimit.v1.RateLimiter/CheckBatch"
+
 // send sends the batch's message and reads the results.
 func (c *Client) send(ctx context.Context, b *checks) error {
-	c.awaitThaw(ctx)
-	timely, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
-	defer cancel()
-	defer context.AfterFunc(c.ctx, cancel)()
-	answer, err := c.invoke(timely, b.message)
-	if err := contextError(ctx, err); err != nil {
+	answer, st, err := c.callUnary(ctx, batchMethod, b.message)
+	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return err
 	}
-	return b.read(string(answer))
+	switch st.Code() {
+	case codes.OK:
+		return b.read(string(answer))
+	case codes.DeadlineExceeded:
+		return ErrTimeout
+	case codes.Unavailable, codes.Canceled:
+		return ErrLost
+	}
+	return &NodeError{st.Code(), st.Message()}
 }
 
 // checks are those of one CheckBatch.
@@ -159,24 +166,5 @@ func (c *Client) connection(ctx context.Context, pick func() *node) (*node, *sha
 		if c.sleep(ctx, lookAgain) != nil {
 			return nil, nil, c.nobody()
 		}
-	}
-}
-
-const batchMethod = "/ringlimit.v1.RateLimiter/CheckBatch"
-
-func (c *Client) invoke(ctx context.Context, ask wire.Out) (wire.In, error) {
-	answer, st, err := c.callUnary(ctx, batchMethod, ask)
-	if err != nil {
-		return "", err
-	}
-	switch st.Code() {
-	case codes.OK:
-		return answer, nil
-	case codes.DeadlineExceeded:
-		return "", ErrTimeout
-	case codes.Unavailable, codes.Canceled:
-		return "", ErrLost
-	default:
-		return "", &NodeError{st.Code(), st.Message()}
 	}
 }

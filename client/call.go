@@ -30,10 +30,10 @@ func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int
 		return err
 	}
 	if n.calls.Load() >= fewCalls {
-		n.onBacklog(n, deadline)
+		n.client.watchForFlood(n, deadline)
 	}
 	if n.is(batch.Connecting) { // another node may be up since this one was chosen
-		n.release()
+		n.client.release()
 	}
 	for {
 		err := await(ctx, to.Rung())
@@ -41,7 +41,7 @@ func (n *node) ask(ctx context.Context, req *limit.Request, k kind, deadline int
 			<-to.Rung() // the call expires now too, and its error says whether it was sent
 		} else if err != nil {
 			if k.hold != 0 {
-				go n.holds.abandon(k.hold, to)
+				go n.client.holds.abandon(k.hold, to)
 			}
 			return err
 		}

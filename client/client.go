@@ -117,7 +117,7 @@ func New(cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, began: time.Now(), denied: newDeniedKeys(), freezes: newFreezes()}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, address := range cfg.Addresses {
-		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))
+		c.nodes = append(c.nodes, newNode(c, address))
 	}
 	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
 	c.hidden = backend.Hide(backend.NoLocal{}, acquirer{c})
@@ -128,9 +128,6 @@ func New(cfg Config) (*Client, error) {
 	c.wg.Go(func() { c.holds.run(c.ctx) })
 	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {
-		n.holds = c.holds
-		n.all = c.nodes
-		n.onBacklog = c.watchForFlood
 		c.wg.Go(func() { n.run(c.ctx) })
 	}
 	return c, nil

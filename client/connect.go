@@ -62,7 +62,7 @@ type dialResult struct {
 // dials returns how many connections one attempt may open. While another node answers, no call waits for the attempt,
 // and one is enough. Otherwise a node that is slow after its restart would get maxDials from each of its clients.
 func (n *node) dials() int {
-	for _, other := range n.all {
+	for _, other := range n.client.nodes {
 		if other != n && other.answers() {
 			return 1
 		}
@@ -101,8 +101,8 @@ func (n *node) connect(ctx context.Context, most int) (*link, error) {
 
 // openLink opens one connection and its stream. The link outlasts ctx.
 func (n *node) openLink(ctx context.Context) (*link, error) {
-	d := &dialer{custom: n.cfg.Dial}
-	d.token, d.tls = n.cfg.Credentials()
+	d := &dialer{custom: n.client.cfg.Dial}
+	d.token, d.tls = n.client.cfg.Credentials()
 	cc, err := grpc.NewClient(n.address, n.dialOptions(d)...)
 	if err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func (n *node) dialOptions(d *dialer) []grpc.DialOption {
 	if d.token != "" {
 		own = append(own, grpc.WithPerRPCCredentials(token(d.token)))
 	}
-	return append(own, n.cfg.DialOptions...)
+	return append(own, n.client.cfg.DialOptions...)
 }
 
 // token is sent with each unary call, and once at the start of each stream.
@@ -168,7 +168,7 @@ func (n *node) openStream(ctx context.Context, cc *grpc.ClientConn, d *dialer) (
 		Method: streamMethod, Timeout: connectTimeout,
 		Bounds: dataconn.Bounds{Longest: maxReceived, Ahead: maxAhead}, TLS: d.tls,
 	}
-	if len(n.cfg.DialOptions) == 0 && n.liveness.now() >= n.grpcUntil.Load() {
+	if len(n.client.cfg.DialOptions) == 0 && n.liveness.now() >= n.grpcUntil.Load() {
 		cfg.Dial = d.dialAgain
 	}
 	s, err := cfg.Open(ctx, cc)

@@ -28,13 +28,9 @@ const (
 // node is a node as its client has it: a connection and a stream on it, made anew whenever
 // they break.
 type node struct {
+	client       *Client
 	calls        *batch.Batcher
-	inboxes      sync.Pool // of *batch.Inbox, empty
-	cfg          *Config
-	release      func()                  // the Client's
-	holds        *holds                  // the Client's
-	onBacklog    func(*node, int64)      // the Client's watchForFlood
-	all          []*node                 // the Client's nodes, with this one
+	inboxes      sync.Pool               // of *batch.Inbox, empty
 	session      atomic.Pointer[session] // of the latest stream; nil: there was none
 	address      string
 	number       atomic.Uint32 // the node's, from its last welcome; 0: it has not said
@@ -57,14 +53,14 @@ type node struct {
 	successorBy time.Time // until when calls wait, although attempts fail
 }
 
-func newNode(address string, cfg *Config, now func() int64, release func()) *node {
-	n := &node{cfg: cfg, release: release, address: address}
-	n.liveness.now = now
-	n.keeper = dataconn.NewKeeper("a node", firstPause, cfg.Logger.With("addr", address))
+func newNode(c *Client, address string) *node {
+	n := &node{client: c, address: address}
+	n.liveness.now = c.now
+	n.keeper = dataconn.NewKeeper("a node", firstPause, c.cfg.Logger.With("addr", address))
 	n.keeper.Spread = true
 	n.keeper.Expected = func() bool { return n.isRestarting() || n.beganBeforeThaw() }
 	n.calls = batch.New(batch.Config{
-		Now:     now,
+		Now:     c.now,
 		NotSent: errNotSent, Overloaded: ErrOverloaded, Overdue: errOverdue, Timeout: ErrTimeout, Lost: ErrLost,
 	})
 	return n
@@ -118,7 +114,7 @@ func (n *node) run(ctx context.Context) {
 		switch {
 		case time.Now().Before(n.successorBy):
 			n.calls.Break(batch.Connecting)
-			n.release()
+			n.client.release()
 		case atOnce:
 			n.fail(batch.Connecting)
 		default:
@@ -180,26 +176,26 @@ func (n *node) attempt(ctx context.Context) (opened bool, err error) {
 // serve sends calls on a stream and reads their answers, until it ends.
 func (n *node) serve(s *stream) error {
 	session := newSession(n, s.Header)
-	defer n.holds.lose(session)
+	defer n.client.holds.lose(session)
 	n.session.Store(session)
 	n.liveness.heard()
 	n.calls.Start(s)
-	n.release()
-	n.holds.wake() // some may wait for a node
+	n.client.release()
+	n.client.holds.wake() // some may wait for a node
 	leaving := false
 	err := s.receive(func(r *wire.Response, replies []batch.Reply) error {
 		if len(replies) > 0 {
 			n.liveness.heard()
 		}
-		n.holds.receive(session, r.Replies)
+		n.client.holds.receive(session, r.Replies)
 		if err := n.calls.Receive(r.Taken, replies); err != nil {
 			return err
 		}
 		if r.Farewell && !leaving {
 			leaving = true
-			n.holds.lose(session)
+			n.client.holds.lose(session)
 			n.calls.Reconnect()
-			n.release()
+			n.client.release()
 		}
 		n.keeper.Heard()
 		runtime.Gosched() // to the callers that are woken: they ask again before the reader goes to sleep

@@ -21,8 +21,8 @@ func (idle) CloseSend() error        { return nil }
 func TestCallThatMissesTheRelease(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		c := &Client{cfg: Config{Logger: slog.New(slog.DiscardHandler)}, began: time.Now()}
-		connecting := newNode("a", &c.cfg, c.now, c.release)
-		up := newNode("b", &c.cfg, c.now, c.release)
+		connecting := newNode(c, "a")
+		up := newNode(c, "b")
 		c.nodes = []*node{connecting, up}
 		up.calls.Start(idle{})
 		c.release()
