@@ -19,14 +19,6 @@ import (
 // sends any such metadata that is set, even if the call fails before its first message. Nor can the interceptor
 // wrap the stream behind [grpc.SendHeader], because [grpc.SetSendCompressor] accepts only the server's own.
 
-// headerWriter is a response of which an exchange only sets the headers.
-type headerWriter struct {
-	http.ResponseWriter
-	header http.Header
-}
-
-func (w headerWriter) Header() http.Header { return w.header }
-
 func metadataOf(h http.Header) metadata.MD {
 	md := make(metadata.MD, len(h))
 	for name, values := range h {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
@@ -69,7 +70,7 @@ func (i *interceptor) begin(ctx context.Context, method string) (*admission, err
 	outer, outermost := outerDecision(ctx, method)
 	a := &admission{call: outer.call, outermost: outermost, header: maps.Clone(outer.header)}
 	r := requestOf(ctx, method)
-	a.exchange = i.limiter.Begin(headerWriter{header: a.header}, r.WithContext(withoutDeadline{ctx}), r.URL.EscapedPath())
+	a.exchange = i.limiter.Begin(gate.HeadersOnly(a.header), r.WithContext(withoutDeadline{ctx}), r.URL.EscapedPath())
 	a.ctx = a.call.decide(a.exchange.Request(r).Context(), a.header)
 	if a.exchange.Err() != nil || ctx.Err() != nil {
 		return nil, a.refuse()

@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // StatusUnknown tells [Exchange.End] that the response's status is not known, for example after a panic.
@@ -41,15 +40,12 @@ type Exchange struct {
 	// Request sets these.
 	ctx               context.Context
 	copied            *requestCopy // nil if the handler gets the original request
-	cost              *nested.Cost // nil if nothing is held
 	earlierCostHeader []string
 
 	// Returned sets these.
-	costHeader []string
+	ending     ending // Request sets its told
 	refundable bool
 	isRPC      bool // status 200 does not mean that the request has succeeded
-	denied     bool // by an inner middleware
-	denial     nested.Denial
 
 	settled sync.Once
 	ended   sync.Once
@@ -118,7 +114,7 @@ func adoptBodyAndForms(r, copied *http.Request) {
 // prepareForCost lets the handler, and nobody else, report the request's cost.
 func (x *Exchange) prepareForCost() {
 	ctx, cost := nested.WithCost(x.limiter.handlerContext(x.ctx, &x.admission))
-	x.cost = cost
+	x.ending.told = cost
 	x.copied.setContext(ctx)
 	x.copied.hideHeader(x.limiter.costHeader)
 	x.earlierCostHeader = headerOrTrailer(x.header, x.limiter.costHeader)
@@ -164,14 +160,14 @@ func (x *Exchange) RestoreHeaders() { x.pinned.Restore(x.header) }
 // response's headers, and restores the rate limit headers.
 func (x *Exchange) Returned() {
 	x.RestoreHeaders()
-	x.denial, x.denied = nested.FindDenial(x.header)
+	x.ending.denial, x.ending.denied = nested.FindDenial(x.header)
 	clientFailed := x.ctx.Err() != nil // a client must not earn a refund by making its request fail
 	if x.copied != nil {
 		x.copied.publish()
 		clientFailed = clientFailed || x.copied.watched.broken.Load()
 	}
 	if x.Holds() {
-		x.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.costHeader), x.earlierCostHeader)
+		x.ending.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.costHeader), x.earlierCostHeader)
 	}
 	x.refundable = x.mayRefund() && !clientFailed
 	x.isRPC = x.refundable && mayBeFailedRPC(x.header)
@@ -204,31 +200,17 @@ func (x *Exchange) End(status int) {
 		case x.refundable && known && x.limiter.refundIf(status):
 			x.settle(true)
 			x.limiter.refundAll(x.ctx, &x.admission)
-		case x.denied:
+		case x.ending.denied:
 			x.settle(false)
-			x.limiter.refundDenied(x.ctx, &x.admission, x.denial)
+			x.limiter.refundDenied(x.ctx, &x.admission, x.ending.denial)
 		}
 	})
 }
 
 func (x *Exchange) settle(refund bool) {
-	if !x.Holds() {
-		return
+	if x.Holds() {
+		x.settled.Do(func() { x.limiter.settle(&x.admission, &x.ending, refund) })
 	}
-	x.settled.Do(func() {
-		if a := &x.admission; a.HoldsCharge() {
-			a.SettleCharge(refund || x.denied && x.limiter.refundsAllHeld(a, x.denial))
-			return
-		}
-		cost, usable := x.cost.Units(x.costHeader)
-		if cost == limit.AsHeld && (refund || x.denied) {
-			cost = 0
-		}
-		x.admission.Hold.Settle(cost)
-		if !usable {
-			x.limiter.warnOfCost()
-		}
-	})
 }
 
 // sameValue compares two values of one type without following references.

@@ -3,8 +3,10 @@ package httpfront
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -35,4 +37,17 @@ func (l *Limiter) refund(ctx context.Context, a *gate.Admission, checked limit.V
 	if n, due := l.lostRefunds.Count(l.gate.Now()); due {
 		l.gate.Logger.Warn("a refund may have been lost", "requests", n, "error", err)
 	}
+}
+
+// mayHoldCharges reports whether the Limiter asks limits to hold a request's cost until RefundIf has seen its status.
+// Some limits may still be charged, so the Checker must be
+// able to refund only those.
+func (l *Limiter) mayHoldCharges() bool {
+	return l.refundIf != nil && l.gate.Backend.RefundCharged != nil
+}
+
+// refundsAllHeld reports whether an inner denial refunds every limit that holds the request.
+func (l *Limiter) refundsAllHeld(a *gate.Admission, inner nested.Denial) bool {
+	keepsCharge := func(v limit.Verdict) bool { return gate.IsHeldCharge(&v) && l.protectsLogin(a, &v, inner) }
+	return l.isSameClient(a, inner) && !keepsCharge(a.Verdict) && !slices.ContainsFunc(a.Verdict.Limits(), keepsCharge)
 }

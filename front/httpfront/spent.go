@@ -34,21 +34,38 @@ func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Han
 	copied.hideHeader(name) // a handler might echo it
 	earlier := headerOrTrailer(response, name)
 	defer func() {
-		inner, denied := nested.FindDenial(response)
-		if a.HoldsCharge() {
-			a.SettleCharge(refund || denied && l.refundsAllHeld(a, inner))
-			return
-		}
-		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
-		if cost == limit.AsHeld && (refund || denied) {
-			cost = 0
-		}
-		a.Hold.Settle(cost)
-		if !usable {
-			l.warnOfCost()
-		}
+		end := ending{told: told, costHeader: unlessSame(headerOrTrailer(response, name), earlier)}
+		end.denial, end.denied = nested.FindDenial(response)
+		l.settle(a, &end, refund)
 	}()
 	return l.runOnCopy(w, copied, next)
+}
+
+// An ending is what a handler and the middlewares around it have left behind.
+type ending struct {
+	told       *nested.Cost // nil if nothing is held
+	costHeader []string
+	denied     bool // by an inner middleware
+	denial     nested.Denial
+}
+
+// settle ends the hold of a request. refund says that RefundIf has accepted its status.
+func (l *Limiter) settle(a *gate.Admission, end *ending, refund bool) {
+	if a.HoldsCharge() {
+		a.SettleCharge(refund || end.denied && l.refundsAllHeld(a, end.denial))
+		return
+	}
+	cost, usable := end.told.Units(end.costHeader)
+	if cost == limit.AsHeld && (refund || end.denied) {
+		cost = 0
+	}
+	a.Hold.Settle(cost)
+	if usable {
+		return
+	}
+	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
+		l.gate.Logger.Warn("ignoring a response's cost header because it is not a non-negative integer", "requests", n, "header", l.costHeader)
+	}
 }
 
 // unlessSame returns nil if values is the slice earlier, and values otherwise. A cost counts only if the
@@ -72,10 +89,4 @@ func headerOrTrailer(response http.Header, name string) []string {
 		}
 	}
 	return response[name]
-}
-
-func (l *Limiter) warnOfCost() {
-	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
-		l.gate.Logger.Warn("ignoring a response's cost header because it is not a non-negative integer", "requests", n, "header", l.costHeader)
-	}
 }

@@ -161,7 +161,7 @@ func (g *Gate) decide(w http.ResponseWriter, r *http.Request, path string, a *Ad
 	if a.HoldsCharge() {
 		resetAsCharged(v, a.AllowedAt)
 	}
-	a.headers = limitheaders.SetPinned(w.Header(), v, a.AllowedAt)
+	a.headers = limitheaders.Set(w.Header(), v, a.AllowedAt)
 	if g.Headers != nil && v.Rule != nil {
 		a.headers = limitheaders.Keep(w.Header(), g.Headers)
 	}
@@ -330,10 +330,12 @@ func (g *Gate) Problem(err error) *front.Problem {
 // rate limit headers to response, and holds nothing.
 func (g *Gate) AdmitHeaders(response http.Header, r *http.Request) error {
 	var a Admission
-	return g.Admit(headersOnly{header: response}, r, r.URL.EscapedPath(), &a)
+	return g.Admit(HeadersOnly(response), r, r.URL.EscapedPath(), &a)
 }
 
-// headersOnly is a response that Admit only sets the headers of.
+// HeadersOnly returns a response of which only the headers may be used, as [Gate.Admit] does.
+func HeadersOnly(h http.Header) http.ResponseWriter { return headersOnly{header: h} }
+
 type headersOnly struct {
 	http.ResponseWriter
 	header http.Header

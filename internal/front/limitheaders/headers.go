@@ -35,13 +35,8 @@ const maxInteger = 999_999_999_999_999
 // when running requests end.
 //
 // A verdict with a rule replaces all headers of an earlier verdict, including those that it does not
-// set.
-func Set(h http.Header, v *limit.Verdict, now time.Time) {
-	SetPinned(h, v, now)
-}
-
-// SetPinned calls [Set] and then [Pin], but need not read the headers back from h.
-func SetPinned(h http.Header, v *limit.Verdict, now time.Time) Pinned {
+// set. Set returns what [Pin] would, without reading the headers back from h.
+func Set(h http.Header, v *limit.Verdict, now time.Time) Pinned {
 	if v.Rule == nil {
 		return Pin(h)
 	}
