@@ -218,37 +218,25 @@ var _ interface {
 	backend.Local
 } = (*pooledNode)(nil)
 
-// CheckLists implements backend.Local.
-func (n *pooledNode) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
+// local returns the node if it is running. It does not wait for the start.
+func (n *pooledNode) local() backend.Local {
 	select {
 	case <-n.started:
 		if n.running != nil {
-			return n.running.CheckLists(req)
+			return n.running
 		}
 	default:
 	}
-	return v, false
+	return backend.NoLocal{}
+}
+
+// CheckLists implements backend.Local.
+func (n *pooledNode) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
+	return n.local().CheckLists(req)
 }
 
 // CountedAttributes implements backend.Local.
-func (n *pooledNode) CountedAttributes() map[string]string {
-	select {
-	case <-n.started:
-		if n.running != nil {
-			return n.running.CountedAttributes()
-		}
-	default:
-	}
-	return nil
-}
+func (n *pooledNode) CountedAttributes() map[string]string { return n.local().CountedAttributes() }
 
 // Unidentified implements backend.Local.
-func (n *pooledNode) Unidentified(reason string) {
-	select {
-	case <-n.started:
-		if n.running != nil {
-			n.running.Unidentified(reason)
-		}
-	default:
-	}
-}
+func (n *pooledNode) Unidentified(reason string) { n.local().Unidentified(reason) }

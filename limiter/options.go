@@ -66,17 +66,13 @@ type options struct {
 	logger       *slog.Logger
 }
 
+// with returns a copy of o with opts applied. The options that o already has become defaults.
 func (o options) with(opts []Option) options {
-	o.add(opts)
-	return o
-}
-
-// add applies opts. The options that o already has become defaults.
-func (o *options) add(opts []Option) {
 	o.given = nil
 	for _, apply := range opts {
-		apply(o)
+		apply(&o)
 	}
+	return o
 }
 
 // has reports whether the option with this name was passed to the limit itself, and is not a default.
