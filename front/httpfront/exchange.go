@@ -36,6 +36,7 @@ type Exchange struct {
 	checked   *http.Request // the argument of Begin, until Request has allowed the handler to run
 	header    http.Header   // of the response
 	pinned    limitheaders.Pinned
+	ending    ending // filled in by Request and Returned
 
 	// Request sets these.
 	ctx               context.Context
@@ -43,7 +44,6 @@ type Exchange struct {
 	earlierCostHeader []string
 
 	// Returned sets these.
-	ending     ending // Request sets its told
 	refundable bool
 	isRPC      bool // status 200 does not mean that the request has succeeded
 
@@ -58,8 +58,6 @@ type Exchange struct {
 // If an earlier Exchange or middleware has set rate limit headers in w, they are combined as for nested middlewares.
 func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
-	x.admission.Settles = true
-	x.admission.Refundable = l.mayHoldCharges()
 	earlier := limitheaders.Pin(x.header)
 	x.err = l.admit(w, r, path, &x.admission)
 	earlier.Restore(x.header)

@@ -104,8 +104,6 @@ func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Han
 }
 
 func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *gate.Admission) *front.Problem {
-	a.Settles = true
-	a.Refundable = l.mayHoldCharges()
 	ctx := r.Context()
 	header := w.Header()
 	var refund bool

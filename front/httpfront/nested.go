@@ -15,6 +15,8 @@ import (
 
 // admit is gate.admit for a middleware. It tells outer middlewares whether the request may continue.
 func (l *Limiter) admit(w http.ResponseWriter, r *http.Request, path string, a *gate.Admission) error {
+	a.Settles = true
+	a.Refundable = l.mayHoldCharges()
 	err := l.gate.Admit(w, r, path, a)
 	nested.WarnIfCounted(r.Context(), &a.Request, l.gate.Logger)
 	if a.Named && !l.hasNamedUser.Load() {
