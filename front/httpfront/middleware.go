@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -64,8 +65,8 @@ type Limiter struct {
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
 	warnings     nested.Warnings
 
-	lostRefunds     gate.LogThrottle
-	unusableCosts   gate.LogThrottle
+	lostRefunds     logonce.Throttle
+	unusableCosts   logonce.Throttle
 	unwrittenLogged sync.Once // logs the line of unwrittenStatus
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -39,14 +40,14 @@ type Config struct {
 type Checker struct {
 	backend.NoLocal // the lists are on the servers
 
-	cfg      Config
-	client   *client.Client
-	acquirer wait.Acquirer // the client's
-	denials  *denials
-	spares   *spareCharges
-	local    *lazyLocal
-	inOutage atomic.Bool
-	warnedAt atomic.Int64 // when an outage was last logged
+	cfg       Config
+	client    *client.Client
+	acquirer  wait.Acquirer // the client's
+	denials   *denials
+	spares    *spareCharges
+	local     *lazyLocal
+	inOutage  atomic.Bool
+	outageLog logonce.Throttle
 
 	mu      sync.Mutex
 	refusal error // the latest result of Refusal, which outlasts the server that has refused
@@ -156,15 +157,11 @@ func (c *Checker) allowsUncounted(cause error) bool {
 	return c.cfg.OnFailure != limit.FailDeny
 }
 
-// warnEvery is the shortest time between two warnings about outages.
-const warnEvery = time.Minute
-
 func (c *Checker) beginOutage(cause error) {
 	if c.inOutage.CompareAndSwap(false, true) {
 		c.cfg.Metrics.SetFallback(true)
 	}
-	at, last := now(), c.warnedAt.Load()
-	if at-last >= int64(warnEvery) && c.warnedAt.CompareAndSwap(last, at) {
+	if _, due := c.outageLog.Count(time.Now()); due {
 		c.cfg.Log.Warn("no server answers, so on_failure decides, and by default each instance allows the whole limit", "error", cause)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	queuing "github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
@@ -28,16 +29,16 @@ type Gate struct {
 	via     Entrypoint
 	clock   backend.Clock
 
-	unidentified   [reasonCount]LogThrottle
-	addressLimited LogThrottle // limits the log lines of warnOfAddressLimit
-	undecided      LogThrottle // limits the log lines of withoutVerdict
-	overloaded     LogThrottle // limits the log lines of refuseOverloaded
-	exemptProxy    LogThrottle // limits the log lines of warnOfExemptProxy
-	possibleProxy  LogThrottle // limits the log lines of warnOfPossibleProxy
-	missingSource  LogThrottle // limits the log lines of warnOfMissingSource
-	uncounted      LogThrottle // limits the log lines of passUncounted
-	adviceLogged   sync.Once   // logs the advice of warnOfUnknownProxy
-	noAddress      sync.Once   // logs the line of warnOfUnknownAddress
+	unidentified   [reasonCount]logonce.Throttle
+	addressLimited logonce.Throttle // limits the log lines of warnOfAddressLimit
+	undecided      logonce.Throttle // limits the log lines of withoutVerdict
+	overloaded     logonce.Throttle // limits the log lines of refuseOverloaded
+	exemptProxy    logonce.Throttle // limits the log lines of warnOfExemptProxy
+	possibleProxy  logonce.Throttle // limits the log lines of warnOfPossibleProxy
+	missingSource  logonce.Throttle // limits the log lines of warnOfMissingSource
+	uncounted      logonce.Throttle // limits the log lines of passUncounted
+	adviceLogged   sync.Once        // logs the advice of warnOfUnknownProxy
+	noAddress      sync.Once        // logs the line of warnOfUnknownAddress
 
 	attributeWatches sync.Map // of *attributeWatch, by the name of the attribute
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"log/slog"
 	"slices"
-	"sync/atomic"
-	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
@@ -25,26 +23,6 @@ var reasonNames = [reasonCount]string{missingKey: "missing", unusableKey: "unusa
 
 // UnidentifiedReasons returns the reasons that may be passed to backend.Local.Unidentified.
 func UnidentifiedReasons() []string { return slices.Clone(reasonNames[:]) }
-
-// logPeriod is the shortest time between two log lines of one kind, so that clients cannot fill
-// the log.
-const logPeriod = time.Minute
-
-// LogThrottle limits the log lines about many similar requests.
-type LogThrottle struct {
-	requests atomic.Int64 // since the last line
-	next     atomic.Int64 // earliest time of the next line, in Unix nanoseconds
-}
-
-// Count counts a request. If a line is due, it returns the number of requests since the last one.
-func (s *LogThrottle) Count(now time.Time) (requests int64, due bool) {
-	requests, next := s.requests.Add(1), s.next.Load()
-	if now.UnixNano() < next || !s.next.CompareAndSwap(next, now.Add(logPeriod).UnixNano()) {
-		return 0, false
-	}
-	s.requests.Add(-requests)
-	return requests, true
-}
 
 // reportUnidentified counts and logs a request that the operator has to deal with, because the
 // client cannot. The attributes must not contain what the client sent.

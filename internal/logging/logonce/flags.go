@@ -1,6 +1,9 @@
 package logonce
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Once is for a line that is logged only once. Its zero value is ready for use.
 type Once struct{ logged atomic.Bool }
@@ -16,4 +19,24 @@ type Condition struct{ latest atomic.Pointer[string] }
 func (c *Condition) IsNew(line string) bool {
 	before := c.latest.Swap(&line)
 	return line != "" && (before == nil || *before != line)
+}
+
+// logPeriod is the shortest time between two log lines of one kind, so that clients cannot fill
+// the log.
+const logPeriod = time.Minute
+
+// Throttle limits the log lines about many similar requests.
+type Throttle struct {
+	requests atomic.Int64 // since the last line
+	next     atomic.Int64 // earliest time of the next line, in Unix nanoseconds
+}
+
+// Count counts a request. If a line is due, it returns the number of requests since the last one.
+func (t *Throttle) Count(now time.Time) (requests int64, due bool) {
+	requests, next := t.requests.Add(1), t.next.Load()
+	if now.UnixNano() < next || !t.next.CompareAndSwap(next, now.Add(logPeriod).UnixNano()) {
+		return 0, false
+	}
+	t.requests.Add(-requests)
+	return requests, true
 }
