@@ -16,7 +16,7 @@ var errTooManyLimits = fmt.Errorf("a Limiter has at most %d limits with differen
 
 // declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
 type declaredLimits struct {
-	mu       sync.RWMutex
+	mu       sync.Mutex
 	first    map[limitName]counting
 	earliest *limit.CallerLimit
 }
@@ -41,16 +41,9 @@ func countingOf(l *limit.CallerLimit) counting {
 // add records a limit, and returns how the first limit with its name counts.
 func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
-	d.mu.RLock()
-	first, known := d.first[name]
-	d.mu.RUnlock()
-	if known {
-		return first, nil
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	first, known = d.first[name]
-	if known {
+	if first, ok := d.first[name]; ok {
 		return first, nil
 	}
 	if len(d.first) >= mostDeclared {
@@ -67,8 +60,8 @@ func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 
 // has reports whether the program has used a limit with this name.
 func (d *declaredLimits) has(name string) bool {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	_, isRate := d.first[limitName{name: name}]
 	_, isConcurrency := d.first[limitName{name: name, concurrency: true}]
 	return isRate || isConcurrency
@@ -76,8 +69,8 @@ func (d *declaredLimits) has(name string) bool {
 
 // example returns a limit that the program has declared or used, or nil if there is none. Do not change the limit.
 func (d *declaredLimits) example() *limit.CallerLimit {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	return d.earliest
 }
 

@@ -5,7 +5,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
+
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 // activeCalls tracks the calls that the server is answering, so that Stop waits for them and
@@ -36,11 +37,7 @@ func (c *activeCalls) end() {
 // waitIdle waits until there are no calls. Before that it allows a grace period, in which calls
 // that are on their way may still begin. It returns early when ctx ends.
 func (c *activeCalls) waitIdle(ctx context.Context) {
-	grace := time.NewTimer(watchGrace)
-	defer grace.Stop()
-	select {
-	case <-grace.C:
-	case <-ctx.Done():
+	if timing.Sleep(ctx, watchGrace) != nil {
 		return
 	}
 	select {
