@@ -18,7 +18,10 @@ import (
 // defaults. A call of any other missing method panics.
 func Node(c front.Checker) backend.Node {
 	probed := backend.Probe(c)
-	node := partialNode{c, probed.Local}
+	node := partialNode{Checker: c, Local: probed.Local, Acquirer: probed.Acquirer}
+	node.keeper, _ = c.(keeper)
+	node.explainer, _ = c.(explainer)
+	node.usageReporter, _ = c.(usageReporter)
 	if probed.Clock == nil {
 		return node
 	}
@@ -31,6 +34,26 @@ func Node(c front.Checker) backend.Node {
 type partialNode struct {
 	front.Checker
 	backend.Local
+
+	// These are nil if the checker lacks their methods.
+	wait.Acquirer
+	keeper
+	explainer
+	usageReporter
+}
+
+type keeper interface {
+	Keep(*limit.Hold, time.Duration) string
+	Settle(context.Context, string, int64) error
+	Renew(context.Context, []string, time.Duration) ([]string, error)
+}
+
+type explainer interface {
+	CheckExplained(context.Context, limit.Request) (limit.Verdict, []byte, error)
+}
+
+type usageReporter interface {
+	Usage(context.Context, limit.Request) (limit.Usage, error)
 }
 
 func (n partialNode) CheckAll(ctx context.Context, reqs []limit.Request, answer func(int, *limit.Verdict, error)) {
@@ -79,38 +102,8 @@ func (n partialNode) Reserve(ctx context.Context, req limit.Request) (*limit.Hol
 	return nil, v, err
 }
 
-type keeper interface {
-	Keep(*limit.Hold, time.Duration) string
-	Settle(context.Context, string, int64) error
-	Renew(context.Context, []string, time.Duration) ([]string, error)
-}
-
-func (n partialNode) Keep(h *limit.Hold, ttl time.Duration) string {
-	return n.Checker.(keeper).Keep(h, ttl)
-}
-
-func (n partialNode) Settle(ctx context.Context, id string, cost int64) error {
-	return n.Checker.(keeper).Settle(ctx, id, cost)
-}
-
-func (n partialNode) Renew(ctx context.Context, ids []string, ttl time.Duration) ([]string, error) {
-	return n.Checker.(keeper).Renew(ctx, ids, ttl)
-}
-
-func (n partialNode) CheckExplained(ctx context.Context, req limit.Request) (limit.Verdict, []byte, error) {
-	return n.Checker.(interface {
-		CheckExplained(context.Context, limit.Request) (limit.Verdict, []byte, error)
-	}).CheckExplained(ctx, req)
-}
-
 func (n partialNode) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
 	return backend.Probe(n.Checker).RefundCharged(ctx, req, checked)
-}
-
-func (n partialNode) Usage(ctx context.Context, req limit.Request) (limit.Usage, error) {
-	return n.Checker.(interface {
-		Usage(context.Context, limit.Request) (limit.Usage, error)
-	}).Usage(ctx, req)
 }
 
 func (n partialNode) SearchUsage(ctx context.Context, req limit.Request) (limit.Usage, error) {
@@ -119,12 +112,4 @@ func (n partialNode) SearchUsage(ctx context.Context, req limit.Request) (limit.
 
 func (n partialNode) ResetWith(ctx context.Context, req backend.ResetRequest) (limit.ResetResult, error) {
 	return backend.Probe(n.Checker).Reset(ctx, req.Client, req.Rule)
-}
-
-func (n partialNode) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
-	return n.Checker.(wait.Acquirer).Acquire(ctx, w)
-}
-
-func (n partialNode) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
-	return n.Checker.(wait.Acquirer).Pause(ctx, checks, d)
 }
