@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 )
 
 // Keys are rotated without end, so the tombstones of clients and accounts cannot stay forever. Once there are many,
@@ -31,18 +32,6 @@ type deletedCustomers struct {
 	count    int  // of the tombstones
 	covered  bool // some of them may have a fingerprint
 	replaced bool // a horizon may replace some of them
-}
-
-func (d *deletedCustomers) add(e Entry) {
-	if isDeletedCustomer(e) {
-		d.count++
-	}
-}
-
-func (d *deletedCustomers) remove(e Entry) {
-	if isDeletedCustomer(e) {
-		d.count--
-	}
 }
 
 // noteCustomerFingerprints keeps s.customerFingerprints and s.deleted.covered up to date. s.mu is held.
@@ -107,7 +96,7 @@ func (s *Store) olderCustomerTombstones() []rules.EntityName {
 	}
 	sort.Slice(tombstones, func(i, j int) bool {
 		a, b := tombstones[i], tombstones[j]
-		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), s.entries.CompareNames(a.Name, b.Name)) < 0
+		return cmp.Or(cmp.Compare(a.Version.Count, b.Version.Count), replicated.CompareNames(a.Name, b.Name)) < 0
 	})
 	names := make([]rules.EntityName, len(tombstones)-s.deleted.keep)
 	for i := range names {
