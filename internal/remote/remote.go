@@ -4,7 +4,6 @@ package remote
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -14,8 +13,9 @@ import (
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/internal/observe/metrics"
-	"github.com/ringlimit/ringlimit/internal/requests/undo"
+	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
@@ -40,14 +40,14 @@ type Config struct {
 type Checker struct {
 	backend.NoLocal // the lists are on the servers
 
-	cfg      Config
-	client   *client.Client
-	acquirer wait.Acquirer // the client's
-	denials  *denials
-	spares   *spareCharges
-	local    *lazyLocal
-	inOutage atomic.Bool
-	warnedAt atomic.Int64 // when an outage was last logged
+	cfg       Config
+	client    *client.Client
+	acquirer  wait.Acquirer // the client's
+	denials   *denials
+	spares    *spareCharges
+	local     *lazyLocal
+	inOutage  atomic.Bool
+	outageLog logonce.Throttle
 
 	mu      sync.Mutex
 	refusal error // the latest result of Refusal, which outlasts the server that has refused
@@ -105,7 +105,7 @@ func (c *Checker) Check(ctx context.Context, req limit.Request) (limit.Verdict, 
 		c.denials.learn(sent, now(), &keys, &req, &v)
 		return v, nil
 	}
-	if !isUnanswered(err) || ctx.Err() != nil {
+	if !requests.IsUnavailable(err) || ctx.Err() != nil {
 		return v, err
 	}
 	c.beginOutage(err)
@@ -124,15 +124,6 @@ func (c *Checker) askServers(ctx context.Context, req limit.Request) (limit.Verd
 	req.Holds = new(limit.Holds)
 	v, err := c.client.Check(ctx, req)
 	return callers.Collect(c.denials.forgetOnSettle(&req, req.Holds.Hold()), v, err)
-}
-
-// isUnanswered reports whether an error means that no server has decided a valid request.
-func isUnanswered(err error) bool {
-	temporary, ok := errors.AsType[interface {
-		error
-		Unavailable() bool
-	}](err)
-	return ok && temporary.Unavailable()
 }
 
 // decideLocally applies on_failure. cause says why no server has answered.
@@ -160,21 +151,17 @@ func (c *Checker) allowsUncounted(cause error) bool {
 	switch {
 	case front.IsOverloaded(cause):
 		return false
-	case refusesToken(cause): // unlike an outage, this does not end by itself
+	case requests.IsRefused(cause): // unlike an outage, this does not end by itself
 		return c.cfg.OnFailure == limit.FailAllow
 	}
 	return c.cfg.OnFailure != limit.FailDeny
 }
 
-// warnEvery is the shortest time between two warnings about outages.
-const warnEvery = time.Minute
-
 func (c *Checker) beginOutage(cause error) {
 	if c.inOutage.CompareAndSwap(false, true) {
 		c.cfg.Metrics.SetFallback(true)
 	}
-	at, last := now(), c.warnedAt.Load()
-	if at-last >= int64(warnEvery) && c.warnedAt.CompareAndSwap(last, at) {
+	if _, due := c.outageLog.Count(time.Now()); due {
 		c.cfg.Log.Warn("no server answers, so on_failure decides, and by default each instance allows the whole limit", "error", cause)
 	}
 }
@@ -198,7 +185,7 @@ func (c *Checker) RefundCharged(ctx context.Context, req limit.Request, checked 
 		return local.engine.RefundCharged(ctx, req, checked)
 	}
 	keytext.FitRequest(&req)
-	if age := undo.Age(ctx); age > 0 && c.keepCharge(req, &checked, age) {
+	if age := requests.UndoAge(ctx); age > 0 && c.keepCharge(req, &checked, age) {
 		return limit.Verdict{Allowed: true}, nil
 	}
 	defer c.forget(&req)
