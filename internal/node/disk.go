@@ -23,9 +23,9 @@ func (n *Node) openDisk() {
 		Table:      n.table,
 		Fallback:   n.fallback.Kept(),
 		CopyMemory: budget.Divide(n.cfg.Memory).DiskCopies,
-		Partitions: n.params.Partitions,
+		Partitions: n.cfg.Ring.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
-		Place:      n.place,
+		Place:      n.seed,
 		Rename:     n.renamer(n.cfg.hidesConfiguredKeys()),
 		Keep:       n.driver.Keep,
 		Now:        n.clock.Now,

@@ -33,8 +33,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rulestore/rulebook"
 	"github.com/ringlimit/ringlimit/internal/status/history"
 	"github.com/ringlimit/ringlimit/internal/usage"
-	"github.com/ringlimit/ringlimit/internal/usage/listing"
-	"github.com/ringlimit/ringlimit/internal/usage/search"
+	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -57,7 +56,6 @@ type Node struct {
 	cluster *merging.Cluster
 	roster  *roster.Roster
 	clock   *algorithm.Clock
-	params  ring.Params
 	nobody  *ring.Ring // of no members
 
 	table      *owner.Table
@@ -65,7 +63,6 @@ type Node struct {
 	planner    *budget.Planner // tells table how much room to keep for a failure
 	alarm      *memoryAlarm    // says when table is full
 	driver     *driver.Driver
-	faults     *roster.Faults
 	disk       *disk.Disk // nil without a data directory
 	router     *forward.Router
 	holds      *holds.Service
@@ -74,18 +71,15 @@ type Node struct {
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	regions    *region.Regions
-	regionPort net.Listener // nil: other regions connect to other nodes
-	place      *owner.Place // where counters lie
+	regionPort net.Listener  // nil: other regions connect to other nodes
+	lenders    region.Owners // for other regions
+	seed       *owner.Place  // of the hash of counters; it changes when clusters merge
 	rules      *live.Rules
 	hiding     *hiding.Policy // of the keys that the rules name
 	namer      *rules.Namer   // nil: clients are counted by their keys
 	metrics    *metrics.Metrics
 	recorder   *watch.Recorder
-	denials    search.Denials
-	aliases    search.Aliases
-	garbage    listing.Collector
-	losses     losses
-	overdue    overdueOwners
+	gatherer   *gather.Gatherer // for listings and searches
 
 	history       *history.Log
 	historyKeeper *history.Keeper

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/node/joining"
 	"github.com/ringlimit/ringlimit/internal/node/roster"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
@@ -18,31 +18,22 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// reportTime is how long the others have to send their reports.
-const reportTime = 1500 * time.Millisecond
-
 // Status collects reports from all members: problems, the most-denied clients, and clients near their
 // limits. It takes up to 1.5 seconds if a member does not answer.
 func (n *Node) Status(ctx context.Context) status.Cluster {
-	ctx, cancel := context.WithTimeout(ctx, reportTime)
+	ctx, cancel := context.WithTimeout(ctx, watch.ReportTime)
 	defer cancel()
 	owned := map[membership.NodeID]int{}
 	for _, p := range n.driver.Partitions() {
 		owned[p.Owner]++
 	}
-	members := n.faults.WithUnseen(n.Members())
-	answers := make([]watch.Answer, len(members))
-	var asking sync.WaitGroup
-	for i, m := range members {
+	answers := each.AtOnce(n.roster.WithUnseen(n.Members()), func(m membership.Member) watch.Answer {
 		if m.State == membership.Serving && owned[m.ID] == 0 && n.driver.Draining(m) { // the ring knows it before gossip does
 			m.State = membership.Draining
 		}
-		asking.Go(func() {
-			report, err := n.reportOf(ctx, m)
-			answers[i] = watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
-		})
-	}
-	asking.Wait()
+		report, err := n.reportOf(ctx, m)
+		return watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
+	})
 	sample, _ := sampleOf(n.Rules())
 	survey := watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
@@ -104,7 +95,8 @@ func (n *Node) report() *watch.Report {
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = watch.NewHistory(n.history.Items(), n.id())
 	r.RulesVersion = n.RulesSummary().Version
-	r.Listing = n.losses.report(n)
+	r.Listing = n.gatherer.Losses()
+	r.Listing.InPlace = n.inPlace()
 	r.Health = status.Health{
 		Started:     time.Unix(0, int64(n.cfg.Boot)),
 		Warnings:    n.Warnings(),
@@ -128,7 +120,7 @@ func (n *Node) report() *watch.Report {
 	r.Health.RulesFileError = n.rules.FileError()
 	r.Health.Unauthorized = n.recorder.Unauthorized()
 	r.Health.CallerMistakes = n.recorder.CallerMistakes()
-	r.Health.Network = n.faults.Status()
+	r.Health.Network = n.roster.Faults()
 	r.Health.Waiting = n.waitingFor()
 	return r
 }
@@ -151,16 +143,10 @@ func (n *Node) hasLimits() bool {
 	return len(sample) > 0
 }
 
-// CallerMistake counts a connection or request that a server turned away. Wrong credentials have a count and a metric
-// of their own.
+// CallerMistake counts a connection or request that a server turned away.
 func (n *Node) CallerMistake(mistake status.Mistake) {
-	if mistake != status.WrongCredentials {
-		n.recorder.CallerMistake(mistake)
-		n.metrics.CallerMistake(mistake)
-		return
-	}
-	n.recorder.CallerRejected()
-	n.metrics.CallerRejected()
+	n.recorder.CallerMistake(mistake)
+	n.metrics.CallerMistake(mistake)
 }
 
 // Warnings lists what an operator should correct although the node is ready, such as
