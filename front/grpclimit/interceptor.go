@@ -15,7 +15,8 @@ import (
 
 	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/front/httpfront"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
+	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/nested"
 )
 
 // interceptor limits each call in an [httpfront.Exchange].
@@ -69,7 +70,7 @@ func (i *interceptor) begin(ctx context.Context, method string) (*admission, err
 	outer, outermost := outerDecision(ctx, method)
 	a := &admission{call: outer.call, outermost: outermost, header: maps.Clone(outer.header)}
 	r := requestOf(ctx, method)
-	a.exchange = i.limiter.Begin(headerWriter{header: a.header}, r.WithContext(withoutDeadline{ctx}), r.URL.EscapedPath())
+	a.exchange = i.limiter.Begin(gate.HeadersOnly(a.header), r.WithContext(withoutDeadline{ctx}), r.URL.EscapedPath())
 	a.ctx = a.call.decide(a.exchange.Request(r).Context(), a.header)
 	if a.exchange.Err() != nil || ctx.Err() != nil {
 		return nil, a.refuse()
@@ -83,7 +84,7 @@ func (i *interceptor) begin(ctx context.Context, method string) (*admission, err
 
 // refuse ends a call that may not continue. It sets the trailer, and returns the call's error.
 func (a *admission) refuse() error {
-	spent.Waive(a.ctx)
+	nested.WaiveCost(a.ctx)
 	a.exchange.End(httpfront.StatusUnknown)
 	if a.ctx.Err() != nil { // whatever has answered then
 		return status.FromContextError(a.ctx.Err()).Err()

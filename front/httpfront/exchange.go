@@ -12,12 +12,9 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/status"
 
 	"github.com/ringlimit/ringlimit/internal/front/gate"
-	"github.com/ringlimit/ringlimit/internal/front/grpcstatus"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/internal/verdicts"
-	"github.com/ringlimit/ringlimit/limit"
 )
 
 // StatusUnknown tells [Exchange.End] that the response's status is not known, for example after a panic.
@@ -39,19 +36,16 @@ type Exchange struct {
 	checked   *http.Request // the argument of Begin, until Request has allowed the handler to run
 	header    http.Header   // of the response
 	pinned    limitheaders.Pinned
+	ending    ending // filled in by Request and Returned
 
 	// Request sets these.
 	ctx               context.Context
 	copied            *requestCopy // nil if the handler gets the original request
-	cost              *spent.Cost  // nil if nothing is held
 	earlierCostHeader []string
 
 	// Returned sets these.
-	costHeader []string
 	refundable bool
 	isRPC      bool // status 200 does not mean that the request has succeeded
-	denied     bool // by an inner middleware
-	denial     nested.Denial
 
 	settled sync.Once
 	ended   sync.Once
@@ -64,8 +58,6 @@ type Exchange struct {
 // If an earlier Exchange or middleware has set rate limit headers in w, they are combined as for nested middlewares.
 func (l *Limiter) Begin(w http.ResponseWriter, r *http.Request, path string) *Exchange {
 	x := &Exchange{limiter: l, checked: r, header: w.Header()}
-	x.admission.Settles = true
-	x.admission.Refundable = l.mayHoldCharges()
 	earlier := limitheaders.Pin(x.header)
 	x.err = l.admit(w, r, path, &x.admission)
 	earlier.Restore(x.header)
@@ -119,8 +111,8 @@ func adoptBodyAndForms(r, copied *http.Request) {
 
 // prepareForCost lets the handler, and nobody else, report the request's cost.
 func (x *Exchange) prepareForCost() {
-	ctx, cost := spent.With(x.limiter.handlerContext(x.ctx, &x.admission))
-	x.cost = cost
+	ctx, cost := nested.WithCost(x.limiter.handlerContext(x.ctx, &x.admission))
+	x.ending.told = cost
 	x.copied.setContext(ctx)
 	x.copied.hideHeader(x.limiter.costHeader)
 	x.earlierCostHeader = headerOrTrailer(x.header, x.limiter.costHeader)
@@ -153,10 +145,10 @@ func (x *Exchange) Deny(w http.ResponseWriter) {
 // grpc-retry-pushback-ms to the response's headers. It also releases the holds of an HTTP middleware around the
 // framework, which cannot see the denial.
 func (x *Exchange) DenialStatus() *status.Status {
-	spent.Waive(x.checked.Context())
+	nested.WaiveCost(x.checked.Context())
 	problem := x.limiter.gate.Problem(x.err)
 	x.limiter.setPushback(x.header, x.checked, problem, &x.admission.Verdict)
-	return grpcstatus.Of(problem, x.header)
+	return grpcStatusOf(problem, x.header)
 }
 
 // RestoreHeaders undoes the handler's changes to the rate limit headers.
@@ -166,14 +158,14 @@ func (x *Exchange) RestoreHeaders() { x.pinned.Restore(x.header) }
 // response's headers, and restores the rate limit headers.
 func (x *Exchange) Returned() {
 	x.RestoreHeaders()
-	x.denial, x.denied = nested.Find(x.header)
+	x.ending.denial, x.ending.denied = nested.FindDenial(x.header)
 	clientFailed := x.ctx.Err() != nil // a client must not earn a refund by making its request fail
 	if x.copied != nil {
 		x.copied.publish()
 		clientFailed = clientFailed || x.copied.watched.broken.Load()
 	}
 	if x.Holds() {
-		x.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.costHeader), x.earlierCostHeader)
+		x.ending.costHeader = unlessSame(headerOrTrailer(x.header, x.limiter.costHeader), x.earlierCostHeader)
 	}
 	x.refundable = x.mayRefund() && !clientFailed
 	x.isRPC = x.refundable && mayBeFailedRPC(x.header)
@@ -206,31 +198,17 @@ func (x *Exchange) End(status int) {
 		case x.refundable && known && x.limiter.refundIf(status):
 			x.settle(true)
 			x.limiter.refundAll(x.ctx, &x.admission)
-		case x.denied:
+		case x.ending.denied:
 			x.settle(false)
-			x.limiter.refundDenied(x.ctx, &x.admission, x.denial)
+			x.limiter.refundDenied(x.ctx, &x.admission, x.ending.denial)
 		}
 	})
 }
 
 func (x *Exchange) settle(refund bool) {
-	if !x.Holds() {
-		return
+	if x.Holds() {
+		x.settled.Do(func() { x.limiter.settle(&x.admission, &x.ending, refund) })
 	}
-	x.settled.Do(func() {
-		if a := &x.admission; a.HoldsCharge() {
-			a.SettleCharge(refund || x.denied && x.limiter.refundsAllHeld(a, x.denial))
-			return
-		}
-		cost, usable := x.cost.Units(x.costHeader)
-		if cost == limit.AsHeld && (refund || x.denied) {
-			cost = 0
-		}
-		x.admission.Hold.Settle(cost)
-		if !usable {
-			x.limiter.warnOfCost()
-		}
-	})
 }
 
 // sameValue compares two values of one type without following references.

@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/requests"
-	"github.com/ringlimit/ringlimit/internal/requests/oversize"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -63,7 +62,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 	explained := *req
 	if req.Limit != nil {
 		explained.Limit = new(*req.Limit)
-		oversize.Fit(explained.Limit)
+		requests.FitLimit(explained.Limit)
 	}
 	return e.cfg.Explain(set, &explained, e.now())
 }

@@ -50,14 +50,12 @@ const (
 
 var (
 	Parse            = rules.Parse
+	ParseToStore     = rules.ParseToStore
 	ParseDomains     = rules.ParseDomains
 	ParseTierBody    = rules.ParseTierBody
 	ParseClientBody  = rules.ParseClientBody
 	ParseAccountBody = rules.ParseAccountBody
 	WithTierChange   = rules.WithTierChange
-	PackEntity       = rules.PackEntity
-	CheckPacked      = rules.CheckPacked
-	UnpackEntity     = rules.UnpackEntity
 )
 
 var (
