@@ -116,7 +116,8 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 	}
 	l := q.lists.list(schema.BlockedEntity)
 	q.lists.Rules.Identify(&req, &q.matches.Customer)
-	around := search{lists: q.lists, req: &req, customer: &q.matches.Customer, blocked: true, now: q.now, route: q.matches.RouteBuffer()}
+	_, rt := q.matches.Buffers()
+	around := search{lists: q.lists, customer: &q.matches.Customer, blocked: true, now: q.now, route: rt}
 	if l.byNetwork.table != nil {
 		for _, listed := range l.byNetwork.table.Supernets(network) {
 			around.try(l, listed.entries)

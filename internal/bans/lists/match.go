@@ -73,12 +73,12 @@ func (s Lists) IsExempt(req *limit.Request, now time.Time, m *match.Matches) boo
 // search is the state of one search in one list.
 type search struct {
 	lists    Lists
-	req      *limit.Request
-	customer *customer.Customer // of req, or of its Client
+	customer *customer.Customer // of the request, or of its Client
 	blocked  bool               // the list is blocked, so a doubt counts as a match
 	now      time.Time
 	found    hit
 
+	routeText   string
 	route       *route.Route
 	routeParsed bool
 }
@@ -105,15 +105,16 @@ func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.T
 	if l.len() == 0 {
 		return hit{}
 	}
-	q := search{lists: s, req: req, customer: &m.Customer, blocked: kind == schema.BlockedEntity, now: now, route: m.RouteBuffer()}
+	client, rt := m.Buffers()
+	q := search{lists: s, customer: &m.Customer, blocked: kind == schema.BlockedEntity, now: now, routeText: req.Route, route: rt}
 	q.tryCustomer(l)
 	if clientOf(req) == "" {
 		return q.found
 	}
 	own, from := asClient(req, kind)
-	client := customer.Customer{DistrustsKeys: m.Customer.DistrustsKeys}
-	s.Rules.Identify(&own, &client)
-	q.customer = &client
+	client.DistrustsKeys = m.Customer.DistrustsKeys
+	s.Rules.Identify(&own, client)
+	q.customer = client
 	q.tryCustomer(l)
 	if isVisitorsNetwork(from) {
 		q.tryAll(l, l.within(from, now))
@@ -294,7 +295,7 @@ func (q *search) matchesRoute(p *pattern) bool {
 	rt := q.route
 	if !q.routeParsed {
 		q.routeParsed = true
-		rt.Parse(q.req.Route, q.lists.Rules.IgnoresPathCase())
+		rt.Parse(q.routeText, q.lists.Rules.IgnoresPathCase())
 	}
 	if rt.Ambiguous {
 		return q.blocked

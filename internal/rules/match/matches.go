@@ -54,17 +54,18 @@ type Matches struct {
 	// cache the results, refuse limits, and round up a window that starts at the first request.
 	CompileLimit func(l limit.CallerLimit, key string) (*CallerRule, error)
 
-	counterNames []byte      // buffer for the winners' counter names
-	formerName   []byte      // buffer for the hashed name of the client in a former cluster
-	renamed      *Matches    // the same limits under the hashed name, if the client is counted by both; else nil
-	former       *Matches    // room for the same limits under a former name
-	withEntry    *Matches    // room for the limits of an unverified address's entry
-	entities     [2]entity   // copies of the client and the tier
-	accountTier  entity      // a copy of the account's tier
-	route        route.Route // the parsed route, if a rule needed it
-	candidates   []*rule     // the rules that could apply, in the order of their precedence
-	chosen       []*rule     // those of one level that do apply
-	sampling     bool        // the route is a sample of MatchAll, not the request's own
+	counterNames []byte            // buffer for the winners' counter names
+	formerName   []byte            // buffer for the hashed name of the client in a former cluster
+	storeClient  customer.Customer // see Buffers
+	renamed      *Matches          // the same limits under the hashed name, if the client is counted by both; else nil
+	former       *Matches          // room for the same limits under a former name
+	withEntry    *Matches          // room for the limits of an unverified address's entry
+	entities     [2]entity         // copies of the client and the tier
+	accountTier  entity            // a copy of the account's tier
+	route        route.Route       // the parsed route, if a rule needed it
+	candidates   []*rule           // the rules that could apply, in the order of their precedence
+	chosen       []*rule           // those of one level that do apply
+	sampling     bool              // the route is a sample of MatchAll, not the request's own
 }
 
 // Forget drops all references to rules and to the request, and keeps the buffers. Otherwise
@@ -89,6 +90,7 @@ func (m *Matches) Forget() {
 	}
 	m.route.Forget()
 	m.Customer.Forget()
+	m.storeClient.Forget()
 	m.Winners, m.candidates = m.Winners[:0], m.candidates[:0]
 	if m.former != nil {
 		m.former.Forget()
@@ -123,8 +125,8 @@ func (m *Matches) Spell(key string, spelling counter.Spelling) {
 	}
 }
 
-// RouteBuffer lends the memory for a parsed route to a search in the lists.
-func (m *Matches) RouteBuffer() *route.Route { return &m.route }
+// Buffers lends the memory for a store's client and for a parsed route to a search in the lists.
+func (m *Matches) Buffers() (*customer.Customer, *route.Route) { return &m.storeClient, &m.route }
 
 // Sharing says which clients use a counter together.
 type Sharing uint8
