@@ -44,7 +44,7 @@ func (n Name) WithoutPeriod() Name {
 	return p.name()
 }
 
-// Legacy returns the legacy form of a name or a stem that package rules has made for a rule of the given tier.
+// Legacy returns the legacy form of a name or a stem that package match has made for a rule of the given tier.
 func (n Name) Legacy(tier string) Name {
 	p := n.Cut()
 	if !p.IsQuota() {

@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 )
 
-// Spelling says how a name has its key, so that no credential is stored. Package rules makes names that have the key as
+// Spelling says how a name has its key, so that no credential is stored. Package match makes names that have the key as
 // it is, and a cluster stores them in one of four spellings, which all stand for the same counter:
 //
 //	Hidden    the key's hidden name, from package keyname
@@ -179,7 +179,7 @@ func (n Name) Spell(s Spelling) Name {
 	return p.appendSpelled(nil, s)
 }
 
-// AppendForKey appends the spelling of a name that package rules has made for a request with this key. It returns
+// AppendForKey appends the spelling of a name that package match has made for a request with this key. It returns
 // false if the name does not have the key, or if the key is an IP address. Only the spelling Linked needs keyedHash.
 //
 // A key that looks like a hidden name is hidden again, so that nobody can use up the quota of that name's client.
@@ -215,7 +215,7 @@ func (n Name) Identity(room []byte) Name {
 	return n
 }
 
-// Unmarked returns a name as package rules would make it for the key or the hidden name in it.
+// Unmarked returns a name as package match would make it for the key or the hidden name in it.
 func (n Name) Unmarked() Name {
 	if !mayHaveMark(n) {
 		return n
@@ -233,7 +233,7 @@ func (n Name) Key() string {
 	return string(p.bareKey())
 }
 
-// WithKey returns a name as package rules would make it for another key. The name must have a key.
+// WithKey returns a name as package match would make it for another key. The name must have a key.
 func (n Name) WithKey(key string) Name {
 	p := findKey(n)
 	return p.appendWith(nil, []byte(key), Hidden)

@@ -30,11 +30,8 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.rules()
-	if set.Lists().HasBans() {
-		resp, banned := e.denyBanned(set, req, s)
-		if banned {
-			return resp, nil
-		}
+	if resp, ok := e.denyBanned(set, req, s); ok {
+		return resp, nil
 	}
 	s.hop.begin(e.cfg.Tracer)
 	if e.cfg.Tracer != nil {
@@ -69,7 +66,7 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 
 // denyBanned reports whether a ban denies a request of Envoy, and if so returns the response. It charges nothing.
 func (e *Engine) denyBanned(set *rules.Set, req *descriptor.Request, s *scratch) (descriptor.Response, bool) {
-	if !req.ObeysBans() {
+	if !set.Lists().HasBans() || !req.ObeysBans() {
 		return descriptor.Response{}, false
 	}
 	now := e.now()

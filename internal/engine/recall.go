@@ -105,11 +105,8 @@ func (e *Engine) RecallDescriptors(req *descriptor.Request, shed bool) (descript
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.cfg.Rules.Set()
-	if set.Lists().HasBans() {
-		resp, banned := e.denyBanned(set, req, s)
-		if banned {
-			return resp, true
-		}
+	if resp, ok := e.denyBanned(set, req, s); ok {
+		return resp, true
 	}
 	if req.Shadow {
 		return descriptor.Response{}, false

@@ -24,8 +24,22 @@ func WithSaved(s *Set, changes map[EntityName][]byte) (*Set, error) {
 	return withChecked(s, changes, nil, nil)
 }
 
-// WithTierChange applies a PUT request for a tier. It returns the same as [ParseTierBody] followed by [Set.With], but
-// reads the tier's rules only once.
+// WithTierChange applies a PUT request for a tier. It returns the same as [schema.CanonicalTier] followed by
+// [Set.With], but reads the tier's rules only once.
+//
+// The request contains either all rules of the tier, {"rules":[…]}, or a single rule.
+// A single rule is merged into current, the tier's existing body, which is nil for a new tier:
+//
+//   - A rule with a name replaces the rule with that name, or is added at the end.
+//   - A rule without a name sets the limit for its route_pattern. It replaces the rule with
+//     that pattern, and keeps that rule's name and the omitted fields that api/openapi.yaml lists. If no
+//     rule has the pattern, the rule is added and named after the pattern. If several rules
+//     have it, the rule named after the pattern is replaced; without such a rule, the error
+//     lists the candidates.
+//
+// A route_pattern in another gateway's syntax is rejected, and the error shows how to write it. A
+// single rule is also rejected if this version cannot read current, which a newer version may have
+// written, because the other rules would be lost. The error is an *[Error].
 func WithTierChange(s *Set, tier string, request, current []byte) (*Set, error) {
 	body, read, err := s.ReadTierChange(tier, request, current)
 	if err != nil {

@@ -7,24 +7,19 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/bans/listtable"
-	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/route"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // Lists returns the lists blocked and exempt. [match.Table.Match] does not look at them.
-func (s *Set) Lists() lists.Lists {
-	return lists.Lists{Entries: &s.lists, Rules: &s.Table}
-}
+func (s *Set) Lists() lists.Lists { return lists.Lists{Entries: &s.lists, Rules: &s.Table} }
 
 // HasLists reports whether blocked or exempt has any entry.
 func (s *Set) HasLists() bool { return s.hasLists }
 
 // editLists is for a Set between clone and link.
-func (s *Set) editLists() lists.Editor {
-	return lists.Editor{Entries: &s.lists, Prefix: customer.IPv6Prefix(s.IPv6Prefix()), IgnoreCase: s.IgnoresPathCase(), Edit: s.edit}
-}
+func (s *Set) editLists() lists.Editor { return lists.Editor{Lists: s.Lists(), Edit: s.edit} }
 
 // Entities is like [match.Table.Entities], but ends with the entries of blocked and exempt.
 func (s *Set) Entities() iter.Seq2[EntityName, []byte] {

@@ -41,24 +41,6 @@ func ParseDomains(files []File, merge bool, measure Measure) (*Set, error) {
 	return b.set, nil
 }
 
-// ParseTierBody parses the body of a PUT request for a tier, and returns the tier's new body in
-// canonical form. The request contains either all rules of the tier, {"rules":[…]}, or a single rule.
-// A single rule is merged into current, the tier's existing body, which is nil for a new tier:
-//
-//   - A rule with a name replaces the rule with that name, or is added at the end.
-//   - A rule without a name sets the limit for its route_pattern. It replaces the rule with
-//     that pattern, and keeps that rule's name and the omitted fields that api/openapi.yaml lists. If no
-//     rule has the pattern, the rule is added and named after the pattern. If several rules
-//     have it, the rule named after the pattern is replaced; without such a rule, the error
-//     lists the candidates.
-//
-// A route_pattern in another gateway's syntax is rejected, and the error shows how to write it. A
-// single rule is also rejected if this version cannot read current, which a newer version may have
-// written, because the other rules would be lost. The error is an *[Error].
-func ParseTierBody(tier string, body, current []byte) (canonical []byte, err error) {
-	return schema.CanonicalTier(tier, body, current)
-}
-
 // ParseClientBody reads the body of a PUT request for a client, {"tier":…,"rules":[…]}, and
 // returns it in canonical form. It does not check whether the tier exists; [Set.With] does.
 // The error is an *[Error].

@@ -13,10 +13,8 @@ import (
 
 // An Editor changes a copy of [Entries] that no request can see yet.
 type Editor struct {
-	*Entries
-	Prefix     customer.IPv6Prefix
-	IgnoreCase bool // in paths
-	Edit       *cowmap.Edit
+	Lists
+	Edit *cowmap.Edit
 }
 
 // Put adds or replaces an entry of a list. It leaves the table alone.
@@ -31,7 +29,7 @@ func (ed Editor) PutBody(name schema.EntityName, body []byte) []schema.Problem {
 	if exists && bytes.Equal(body, schema.ListEntryBody(old)) {
 		return nil
 	}
-	read, problems := schema.ReadBody(name, body, ed.IgnoreCase)
+	read, problems := schema.ReadBody(name, body, ed.Rules.IgnoresPathCase())
 	if len(problems) > 0 {
 		ed.Remove(name)
 		return problems
@@ -90,7 +88,7 @@ func (ed Editor) count(name schema.EntityName, e *Entry, n int, change func([]*E
 	case e.isIPv4Host():
 		l.hosts += n
 	case e.IP != "":
-		for _, network := range listedNetworks(ed.Prefix, name.Kind, e.IP) {
+		for _, network := range listedNetworks(ed.prefix(), name.Kind, e.IP) {
 			l.byNetwork.change(ed.Edit, network, change)
 		}
 	case e.Client != "":
@@ -117,7 +115,7 @@ func (ed Editor) Reindex() {
 }
 
 func (ed Editor) setTable(kind schema.EntityKind, rows *listtable.Table) {
-	prefix := ed.Prefix // the index must not keep the rules alive
+	prefix := ed.prefix() // the index must not keep the rules alive
 	index := sync.OnceValue(func() *tableIndex { return newTableIndex(kind, rows, prefix) })
 	ed.list(kind).table = listTable{rows, index}
 }

@@ -126,19 +126,13 @@ func Delete[R any](t *Table[R], edit *cowmap.Edit, name string) {
 
 // addUsers changes the number of customers that have a profile. The profile is forgotten with the last of them.
 func addUsers[R any](t *Table[R], edit *cowmap.Edit, p *Profile[R], n int) {
-	if inTier := t.InTier(p.Tier) + n; inTier > 0 {
-		cowmap.Put(&t.perTier, edit, p.Tier, inTier)
-	} else {
-		cowmap.Delete(&t.perTier, edit, p.Tier)
-	}
+	inTier := t.InTier(p.Tier) + n
+	cowmap.PutIf(inTier > 0, &t.perTier, edit, p.Tier, inTier)
 	if p.Key == "" {
 		return
 	}
-	if users := t.profiles.Get(p.Key).users + n; users > 0 {
-		cowmap.Put(&t.profiles, edit, p.Key, sharedProfile[R]{p, users})
-	} else {
-		cowmap.Delete(&t.profiles, edit, p.Key)
-	}
+	users := t.profiles.Get(p.Key).users + n
+	cowmap.PutIf(users > 0, &t.profiles, edit, p.Key, sharedProfile[R]{p, users})
 }
 
 // Changed yields the names of the customers that only one of two tables has, or whose entries differ. It is fast if

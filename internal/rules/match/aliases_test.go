@@ -3,6 +3,7 @@ package match_test
 import (
 	"github.com/ringlimit/ringlimit/internal/rules"
 	matcher "github.com/ringlimit/ringlimit/internal/rules/match"
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 // The tests get their tables from package rules, which imports this package. So they are external tests, and use these
@@ -52,7 +53,7 @@ var (
 	Parse            = rules.Parse
 	ParseToStore     = rules.ParseToStore
 	ParseDomains     = rules.ParseDomains
-	ParseTierBody    = rules.ParseTierBody
+	ParseTierBody    = schema.CanonicalTier
 	ParseClientBody  = rules.ParseClientBody
 	ParseAccountBody = rules.ParseAccountBody
 	WithTierChange   = rules.WithTierChange

@@ -1,4 +1,4 @@
-// Package trace records how a search has decided about each rule. Package rules fills it in, and package explain puts
+// Package trace records how a search has decided about each rule. Package match fills it in, and package explain puts
 // it into words.
 package trace
 

@@ -32,7 +32,7 @@ func (b *Book) Entity(name rules.EntityName) (doc Document, exists bool) {
 }
 
 // PutEntity adds or replaces an entity of any kind. For a tier, the body may also be one of its rules; see
-// [rules.ParseTierBody].
+// [schema.CanonicalTier].
 //
 // It returns when all members enforce the change and have stored it, but waits for them for at most 3 seconds. A node
 // makes one change at a time, so the call may first wait for earlier changes. The result's Confirmation says which
