@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -12,15 +10,8 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-const wholeAccountUsage = "account of the client; without a key, the account as a whole"
-
 // accountFlag is --account, which is short for --attribute account=NAME.
 type accountFlag struct{ attribute pflag.Value }
-
-// bindAccount adds --account to flags that have --attribute.
-func bindAccount(f *pflag.FlagSet, usage string) {
-	f.Var(accountFlag{f.Lookup("attribute").Value}, "account", usage)
-}
 
 // Set implements pflag.Value.
 func (a accountFlag) Set(name string) error {
@@ -64,16 +55,4 @@ func selectedBlock(cmd *cobra.Command, args []string, literal bool) (rules.ListE
 		return rules.ListEntry{}, errors.New("--account: is empty; give the name of the account")
 	}
 	return rules.ListEntry{Account: name}, validText(map[string]string{"--account": name})
-}
-
-// addAccountColumn adds a column to the table of blocks if any entry has an account. The first row has the titles.
-func addAccountColumn(rows [][]string, entries []rules.ListEntry) {
-	const afterClient = 2
-	if !slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Account != "" }) {
-		return
-	}
-	rows[0] = slices.Insert(rows[0], afterClient, "ACCOUNT")
-	for i, e := range entries {
-		rows[i+1] = slices.Insert(rows[i+1], afterClient, cmp.Or(printable(e.Account), "-"))
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -106,4 +107,16 @@ func expectedValue(f *pflag.Flag) string {
 		return description[0]
 	}
 	return settings.DescribeType(f.Value.Type())
+}
+
+// validText refuses invalid UTF-8. JSON would silently replace it, so the node would count
+// another key.
+func validText(arguments map[string]string) error {
+	var problems []error
+	for name, value := range arguments {
+		if !utf8.ValidString(value) {
+			problems = append(problems, fmt.Errorf("%s: %q is not valid UTF-8", name, value))
+		}
+	}
+	return errors.Join(problems...)
 }

@@ -20,9 +20,8 @@ type savedBackup struct {
 }
 
 func (c *command) backup() *cobra.Command {
-	var admin adminFlags
 	var partial bool
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "backup FILE",
 		Short: "Save the cluster's rules, bans and counters",
 		Long: `Save the cluster's rules, bans and counters. The file contains secrets.
@@ -32,7 +31,7 @@ fails and leaves an existing file as it is.`,
 		Example: "  ringlimit backup prod.backup --admin-token-file admin.token",
 		Args:    exactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -49,9 +48,8 @@ fails and leaves an existing file as it is.`,
 				fmt.Fprintf(w, "saved %s (%s%s)\n", printable(args[0]), humanize.Bytes(uint64(saved.Bytes)), note)
 			})
 		},
-	}
+	})
 	cmd.Flags().BoolVar(&partial, "partial", false, "if counters may be missing, save the others and mark the file as partial")
-	admin.bind(cmd.Flags(), c.env)
 	return cmd
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -20,11 +21,10 @@ import (
 )
 
 func (c *command) ban() *cobra.Command {
-	var admin adminFlags
 	var end endFlags
 	var secret, literal, replace, dryRun, force bool
 	var from, reason string
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "ban {IP-OR-KEY | --account NAME}",
 		Short: "Ban an IP address, a network or a client in the whole cluster",
 		Long: `Deny all requests from an IP address, a network or a client's key. Requests from a banned
@@ -53,7 +53,7 @@ descriptors have the address or the key.`,
 			}
 			if cmd.Flags().Changed("from") {
 				change := rules.BlockChange{Until: until, Reason: reason, Replace: replace, DryRun: dryRun}
-				return c.blockFile(cmd, &admin, from, change, force)
+				return c.blockFile(cmd, from, change, force)
 			}
 			for _, flag := range []string{"replace", "dry-run", "force"} {
 				if isSet, _ := cmd.Flags().GetBool(flag); isSet {
@@ -67,19 +67,18 @@ descriptors have the address or the key.`,
 			entry.Secret = secret
 			entry.Until = until
 			entry.Reason = reason
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
 			return c.putBlock(cmd, node, entry)
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	settings.AcceptSpellings(cmd.Flags())
 	end.bind(cmd, "ban")
 	cmd.Flags().String("account", "", "ban all keys of this account")
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only a hash of the key, whatever the node's settings; --secret=false keeps the key readable")
-	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
+	cmd.Flags().BoolVar(&literal, "literal", false, literalUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
 	cmd.Flags().StringVar(&from, "from", "", "ban the addresses and networks in this `file`; - is stdin")
 	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, end the bans of this list that are no longer in the file")
@@ -90,8 +89,6 @@ descriptors have the address or the key.`,
 	cmd.MarkFlagsMutuallyExclusive("from", "account")
 	return cmd
 }
-
-const literalBlockUsage = "take the key exactly as written, even if it looks like an IP address"
 
 // blockOf returns the entry for the argument of ban or unban.
 func blockOf(argument string, literal bool) (rules.ListEntry, error) {
@@ -118,24 +115,24 @@ func blockName(e rules.ListEntry) rules.EntityName {
 func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry) error {
 	visitor := visitorToBan(cmd.Context(), node, entry)
 	entry.IP = cmp.Or(adminapi.OwnBan(&visitor.Lookup), entry.IP)
-	c.answerAsTyped(blockName(entry))
 	_, body := entry.Entity(rules.BlockedEntity)
 	if cmd.Flags().Changed("secret") && !entry.Secret { // the entry's own JSON leaves out false
 		body = append([]byte(`{"secret":false,`), body[1:]...)
 	}
-	a, err := node.Send(cmd.Context(), apiclient.Request{Method: http.MethodPut, Path: adminapi.EntityPath(blockName(entry)), Body: body})
-	if err != nil {
-		return err
-	}
+	ask := apiclient.Request{Method: http.MethodPut, Path: adminapi.EntityPath(blockName(entry)), Body: body}
+	return c.change(cmd.Context(), node, blockName(entry), ask, func(result state) error {
+		return c.showBan(cmd.Context(), node, entry, visitor, result)
+	})
+}
+
+// showBan prints the response to the PUT of an entry.
+func (c *command) showBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry, visitor visitor, result state) error {
 	var stored rules.ListEntry
-	if err := node.Decode(a.Body, &stored); err != nil {
+	if err := node.Decode(result.Body, &stored); err != nil {
 		return err
 	}
-	c.printWarnings(a.Warnings)
-	c.warnUnlessStored(node.Confirmation())
-	created := a.Status == http.StatusCreated
-	result := state{Entity: blockName(stored).String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
-	if refusal := cmp.Or(visitor.refusal(), accountRefusal(cmd.Context(), node, entry)); refusal != "" {
+	result.Entity = blockName(stored).String()
+	if refusal := cmp.Or(visitor.refusal(), accountRefusal(ctx, node, entry)); refusal != "" {
 		return fmt.Errorf("the ban of %s is stored, but does not keep the client out. %s", subjectOf(stored), refusal)
 	}
 	return c.out.print(result, func(w io.Writer) {
@@ -143,7 +140,7 @@ func (c *command) putBlock(cmd *cobra.Command, node *apiclient.Client, entry rul
 		if !stored.Outlasts(entry) {
 			return
 		}
-		if causes := otherSources(node.OwnBans(cmd.Context(), stored)); len(causes) > 0 {
+		if causes := otherSources(node.OwnBans(ctx, stored)); len(causes) > 0 {
 			fmt.Fprintln(w, "it is also banned by", strings.Join(causes, " and "))
 		}
 	})
@@ -196,8 +193,7 @@ const blockForNote = `note: blocks that a rule's block_for has started are not i
 	`"ringlimit usage KEY" or "ringlimit usage ip:ADDRESS" shows such a block, and "ringlimit reset IP-OR-KEY" lifts it`
 
 func (c *command) bans() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "bans",
 		Short: "List the banned addresses, networks and clients",
 		Long: `Show the active bans, whether they come from "ringlimit ban" or from the rule file's "blocked"
@@ -206,7 +202,7 @@ block, use "ringlimit usage". To lift it, use "ringlimit reset".`,
 		Example: "  ringlimit bans",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -221,9 +217,7 @@ block, use "ringlimit usage". To lift it, use "ringlimit reset".`,
 				fmt.Fprintln(c.stderr, blockForNote)
 			})
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }
 
 func blocksText(w io.Writer, entries []rules.ListEntry) {
@@ -231,19 +225,16 @@ func blocksText(w io.Writer, entries []rules.ListEntry) {
 		fmt.Fprintln(w, "there are no bans")
 		return
 	}
-	hasReasons := slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Reason != "" })
-	rows := [][]string{{"IP", "CLIENT", "ROUTE", "UNTIL"}}
-	if hasReasons {
-		rows[0] = append(rows[0], "REASON")
-	}
+	rows := [][]string{{"IP", "CLIENT", "ACCOUNT", "ROUTE", "UNTIL", "REASON"}}
 	for _, e := range entries {
 		client := strings.Trim(quoted(e.Client), `"`) // a key may have control characters
-		row := []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), cmp.Or(e.Route, "-"), endOf(e, "-")}
-		if hasReasons {
-			row = append(row, printable(cmp.Or(e.Reason, "-")))
-		}
-		rows = append(rows, row)
+		rows = append(rows, []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), printable(e.Account), cmp.Or(e.Route, "-"), endOf(e, "-"), tableCell(e.Reason)})
 	}
-	addAccountColumn(rows, entries)
+	if !slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Account != "" }) {
+		dropColumns(rows, "ACCOUNT")
+	}
+	if !slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Reason != "" }) {
+		dropColumns(rows, "REASON")
+	}
 	table(w, rows)
 }

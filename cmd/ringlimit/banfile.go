@@ -54,7 +54,7 @@ func oneArgumentUnless(flags ...string) cobra.PositionalArgs {
 
 // blockFile adds the clients in a file to a change, and makes the change. Without force, it skips the networks that
 // could lock out the operator's own traffic.
-func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, change rules.BlockChange, force bool) error {
+func (c *command) blockFile(cmd *cobra.Command, file string, change rules.BlockChange, force bool) error {
 	list, err := c.readBlockFile(file)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (c *command) blockFile(cmd *cobra.Command, admin *adminFlags, file string, 
 	if change.Replace && len(list.Keys) > 0 {
 		return errors.New(`--replace: works only with IP addresses and networks, but the file has keys; remove the flag, and end old bans with "ringlimit unban --from"`)
 	}
-	node, err := admin.client()
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (c *command) warnOfLockouts(lockouts []lists.Lockout, force bool) {
 
 // unblockMany ends the bans that the flags of unban select: those of the clients in a file, those with a reason,
 // or a published list's ban of one address.
-func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []string, file, reason string) (err error) {
+func (c *command) unblockMany(cmd *cobra.Command, args []string, file, reason string) (err error) {
 	change := rules.BlockChange{Reason: reason}
 	var list blocklist.List
 	switch {
@@ -146,7 +146,7 @@ func (c *command) unblockMany(cmd *cobra.Command, admin *adminFlags, args []stri
 	if err != nil {
 		return err
 	}
-	node, err := admin.client()
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}
@@ -181,10 +181,7 @@ func (c *command) changeNetworks(ctx context.Context, node *apiclient.Client, ch
 		return changedBlocks{DryRun: change.DryRun}, nil
 	}
 	changed, err := node.ChangeBlocks(ctx, change)
-	if err != nil {
-		return changedBlocks{DryRun: change.DryRun}, err
-	}
-	return changedBlocks{BlockCounts: changed.BlockCounts, DryRun: change.DryRun, Examples: changed.Examples}, nil
+	return changedBlocks{BlockCounts: changed.BlockCounts, DryRun: change.DryRun, Examples: changed.Examples}, err
 }
 
 func (c *command) printChanged(node *apiclient.Client, result changedBlocks) error {

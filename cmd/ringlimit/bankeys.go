@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -26,10 +25,7 @@ func keyEntries(keys []string) (entries []rules.ListEntry) {
 	return entries
 }
 
-func isForbidden(err error) bool {
-	refused, ok := errors.AsType[*apiclient.Error](err)
-	return ok && refused.Status == http.StatusForbidden
-}
+func isForbidden(err error) bool { return apiclient.HasStatus(err, http.StatusForbidden) }
 
 // visitorBits is the prefix length of an IPv6 visitor's network.
 const visitorBits = 64
@@ -93,15 +89,12 @@ func hasReason(ban adminapi.Ban, reason string) bool {
 
 // manualBan returns the active ban that a PUT of the entry would replace.
 func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminapi.Ban, exists bool, err error) {
-	body, err := node.Get(ctx, adminapi.EntityPath(blockName(entry)))
-	if apiclient.IsNotFound(err) {
+	var stored rules.ListEntry
+	_, err = node.Get(ctx, adminapi.EntityPath(blockName(entry)), &stored)
+	if apiclient.HasStatus(err, http.StatusNotFound) {
 		return ban, false, nil
 	}
 	if err != nil {
-		return ban, false, err
-	}
-	var stored rules.ListEntry
-	if err := node.Decode(body, &stored); err != nil {
 		return ban, false, err
 	}
 	bans := bansOf(ctx, node, stored)

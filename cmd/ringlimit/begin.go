@@ -11,8 +11,7 @@ import (
 )
 
 func (c *command) begin() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "begin",
 		Short: "Start serving without waiting for missing nodes",
 		Long: `Tell a node that is waiting for other nodes to start the cluster without them. Any other
@@ -28,21 +27,19 @@ each other, they start two clusters that each allow the full limit.`,
 		Example: "  ringlimit begin --admin http://10.0.0.1:7704 --admin-token-file admin.token",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
 			node.ExtendTimeout(adminapi.BeginTime)
-			body, err := node.Post(cmd.Context(), "/v1/begin", struct{}{})
+			var begun adminapi.Begun
+			body, err := node.Post(cmd.Context(), "/v1/begin", struct{}{}, &begun)
 			if err != nil {
 				return err
 			}
-			var begun adminapi.Begun
-			return c.out.show(node, body, &begun, func(w io.Writer) {
+			return c.out.show(body, func(w io.Writer) {
 				fmt.Fprintf(w, "%s has started serving; members: %s\n", begun.Node, strings.Join(begun.Members, ", "))
 			})
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }

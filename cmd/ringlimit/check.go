@@ -1,42 +1,17 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/server/credentials"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
-
-// checkRequest is the body of POST /v1/check.
-type checkRequest struct {
-	Readable bool `json:"readable"` // always sent, so that a node that is too old refuses the request
-
-	Key   string `json:"key"`
-	Route string `json:"route,omitempty"`
-	Tier  string `json:"tier,omitempty"`
-	Cost  *int64 `json:"cost,omitempty"`
-	IP    string `json:"ip,omitempty"`
-
-	Attributes map[string]string `json:"attributes,omitempty"`
-	Secret     bool              `json:"secret,omitempty"`
-	Peek       bool              `json:"peek,omitempty"`
-
-	Limit json.RawMessage `json:"limit,omitempty"`
-
-	literal bool // do not read Key as an IP address
-}
 
 // verdict is the response to a check.
 type verdict struct {
@@ -61,10 +36,8 @@ type limitResult struct {
 }
 
 func (c *command) check() *cobra.Command {
-	var server serverFlags
 	var cost int64
-	var req checkRequest
-	var attributes []string
+	var req clientRequest
 	cmd := &cobra.Command{
 		Use:   "check KEY",
 		Short: "Check a request against the limits and count it",
@@ -80,74 +53,41 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 		Example: `  ringlimit check alice
   ringlimit check cust_42 --route 'POST /v1/charges' --tier free --cost 5`,
 		Args: exactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("cost") {
-				req.Cost = &cost // even an invalid one, so that the node explains it
+				req.Cost = &cost
 			}
-			req.Key = args[0]
-			req.Attributes, err = parseAttributes(attributes)
-			if err != nil {
+			req.Key = &args[0]
+			if err := req.complete(args); err != nil {
 				return err
 			}
-			return c.askVerdict(cmd, server, req)
+			return c.askVerdict(cmd, req)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
+	req.bind(f, oneTierUsage, "account of the client")
+	f.StringVar(&req.Route, "route", "", routeUsage)
 	f.Int64Var(&cost, "cost", 1, "number of units that the request consumes")
-	f.StringVar(&req.IP, "ip", "", "IP address of the client")
-	f.BoolVar(&req.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
+	f.BoolVar(&req.Secret, "secret", false, secretUsage)
 	f.BoolVar(&req.Peek, "peek", false, "show the result without counting the request")
-	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, "account of the client")
-	bindLiteralKey(f, &req.literal)
-	bindLimit(f, &req.Limit)
-	server.bind(f)
+	c.server.bind(f)
 	settings.AcceptSpellings(f)
 	return cmd
 }
 
-// serverFlags are the flags for the HTTP address of a node, and a token for it.
-type serverFlags struct {
-	address, tokenFile string
-	tls                tlsFlags
-}
-
-func (s *serverFlags) bind(f *pflag.FlagSet) {
-	f.StringVar(&s.address, "server", defaultServer, "HTTP address of a node")
-	f.StringVar(&s.tokenFile, "token-file", "", "file with an authentication token, if the node requires one")
-	s.tls.bind(f)
-}
-
-func (s *serverFlags) client() (*apiclient.Client, error) {
-	token, err := credentials.ReadToken(s.tokenFile)
-	if err != nil {
-		return nil, fmt.Errorf("--token-file: %w", err)
-	}
-	c, err := newClient("server", s.address, &s.tls)
-	if err == nil {
-		c.Token = string(token)
-		c.TokenFlag = "--token-file"
-	}
-	return c, err
-}
-
-func (c *command) askVerdict(cmd *cobra.Command, server serverFlags, req checkRequest) error {
-	if err := validText(map[string]string{"KEY": req.Key, "--route": req.Route, "--tier": req.Tier, "--ip": req.IP}); err != nil {
-		return err
-	}
-	node, err := server.client()
+func (c *command) askVerdict(cmd *cobra.Command, req clientRequest) error {
+	node, err := c.server.client()
 	if err != nil {
 		return err
 	}
 	c.warnAboutKey(cmd.Context(), node, req)
-	body, err := node.Post(cmd.Context(), "/v1/check", req)
+	req.Literal = false // a check has no such field, because it never reads its key as an address
+	var v verdict
+	body, err := node.Post(cmd.Context(), "/v1/check", req, &v)
 	if err != nil {
 		return err
 	}
-	var v verdict
-	if err := c.out.show(node, body, &v, func(w io.Writer) { fmt.Fprintln(w, v.text()) }); err != nil {
+	if err := c.out.show(body, func(w io.Writer) { fmt.Fprintln(w, v.text()) }); err != nil {
 		return err
 	}
 	if !v.Allowed {
@@ -158,48 +98,17 @@ func (c *command) askVerdict(cmd *cobra.Command, server serverFlags, req checkRe
 
 // warnAboutKey says so if KEY is a broken address, or an address that is counted under another key. The check
 // still uses KEY, because the counter that a script charges must not depend on other traffic.
-func (c *command) warnAboutKey(ctx context.Context, node *apiclient.Client, req checkRequest) {
-	if err := brokenAddress(req.Key, req.literal); err != nil {
+func (c *command) warnAboutKey(ctx context.Context, node *apiclient.Client, req clientRequest) {
+	if err := brokenAddress(req.key, req.Literal); err != nil {
 		fmt.Fprintln(c.stderr, "warning:", err)
 	}
-	addr := addressInKey(req.Key, req.literal)
-	if addr == "" {
+	if addressInKey(req.key, req.Literal) == "" {
 		return
 	}
-	req.IP = cmp.Or(req.IP, addr)
 	var usage usageReport
-	body, err := node.Post(ctx, "/v1/usage", req)
-	if err == nil && node.Decode(body, &usage) == nil && usage.Key != "" {
+	if _, err := node.Post(ctx, "/v1/usage", req.withAddress(), &usage); err == nil && usage.Key != "" {
 		fmt.Fprintf(c.stderr, "warning: this address has usage under the key %s, which is counted separately\n", printable(usage.Key))
 	}
-}
-
-// parseAttributes reads the values of --attribute.
-func parseAttributes(pairs []string) (map[string]string, error) {
-	attributes := map[string]string{}
-	for _, pair := range pairs {
-		name, value, ok := strings.Cut(pair, "=")
-		if !ok || name == "" {
-			return nil, fmt.Errorf("--attribute: %q is not a pair; write it like org=acme", pair)
-		}
-		if _, twice := attributes[name]; twice {
-			return nil, fmt.Errorf("--attribute: %q is set twice; pass it only once", name)
-		}
-		attributes[name] = value
-	}
-	return attributes, validText(map[string]string{"--attribute": strings.Join(pairs, " ")})
-}
-
-// validText refuses invalid UTF-8. JSON would silently replace it, so the node would count
-// another key.
-func validText(arguments map[string]string) error {
-	var problems []error
-	for name, value := range arguments {
-		if !utf8.ValidString(value) {
-			problems = append(problems, fmt.Errorf("%s: %q is not valid UTF-8", name, value))
-		}
-	}
-	return errors.Join(problems...)
 }
 
 // text returns one line for the verdict, and one for each of several limits.

@@ -74,7 +74,7 @@ func TestAMissingTokenNamesTheFlagOfTheCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = c.Get(t.Context(), "/v1/limits")
+	_, err = c.Get(t.Context(), "/v1/limits", new(limits))
 	if err == nil || !strings.HasSuffix(err.Error(), " --token-file") {
 		t.Errorf("got %v, want advice to use --token-file", err)
 	}

@@ -1,15 +1,13 @@
 package main
 
 import (
-	"bytes"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
@@ -75,6 +73,12 @@ func (a *adminFlags) bindAddress(f *pflag.FlagSet, env settings.Env) {
 	f.StringVar(&a.tokenFile, "admin-token-file", "", "file with an admin token (default: $RINGLIMIT_ADMIN_TOKEN_FILE, but only for the default --admin address)")
 }
 
+// withAdminFlags adds the flags for the admin port to a command.
+func (c *command) withAdminFlags(cmd *cobra.Command) *cobra.Command {
+	c.admin.bind(cmd.Flags(), c.env)
+	return cmd
+}
+
 func (a *adminFlags) client() (*apiclient.Client, error) {
 	token, err := credentials.ReadToken(a.tokenFile)
 	if err != nil {
@@ -93,15 +97,15 @@ func (a *adminFlags) client() (*apiclient.Client, error) {
 }
 
 // eitherPortClient returns a client for the admin port if a flag names that port or its token, and otherwise for the HTTP port.
-func eitherPortClient(f *pflag.FlagSet, server *serverFlags, admin *adminFlags) (*apiclient.Client, error) {
+func (c *command) eitherPortClient(f *pflag.FlagSet) (*apiclient.Client, error) {
 	if !f.Changed("admin") && !f.Changed("admin-token-file") {
-		return server.client()
+		return c.server.client()
 	}
 	if f.Changed("server") || f.Changed("token-file") {
 		return nil, errors.New("--server and --token-file cannot be combined with --admin or --admin-token-file; choose one port")
 	}
-	admin.tls = server.tls
-	return admin.client()
+	c.admin.tls = c.server.tls
+	return c.admin.client()
 }
 
 // newClient accepts a URL or host:port as the value of a flag.
@@ -126,25 +130,27 @@ func newClient(flag, given string, secured *tlsFlags) (*apiclient.Client, error)
 	return apiclient.New(u.Scheme+"://"+u.Host, cfg), nil
 }
 
-// raw prints a response unchanged, but on one line.
-func (p *printer) raw(body []byte) error {
-	var line bytes.Buffer
-	if err := json.Compact(&line, body); err != nil {
-		return err
-	}
-	line.WriteByte('\n')
-	_, err := line.WriteTo(p.w)
-	return err
+// serverFlags are the flags for the HTTP address of a node, and a token for it.
+type serverFlags struct {
+	address, tokenFile string
+	tls                tlsFlags
 }
 
-// show decodes a response into v, and prints it: unchanged with --output json, or else by inText.
-func (p *printer) show(c *apiclient.Client, body []byte, v any, inText func(w io.Writer)) error {
-	if err := c.Decode(body, v); err != nil {
-		return err
+func (s *serverFlags) bind(f *pflag.FlagSet) {
+	f.StringVar(&s.address, "server", defaultServer, "HTTP address of a node")
+	f.StringVar(&s.tokenFile, "token-file", "", "file with an authentication token, if the node requires one")
+	s.tls.bind(f)
+}
+
+func (s *serverFlags) client() (*apiclient.Client, error) {
+	token, err := credentials.ReadToken(s.tokenFile)
+	if err != nil {
+		return nil, fmt.Errorf("--token-file: %w", err)
 	}
-	if p.format == jsonFormat {
-		return p.raw(body)
+	c, err := newClient("server", s.address, &s.tls)
+	if err == nil {
+		c.Token = string(token)
+		c.TokenFlag = "--token-file"
 	}
-	inText(p.w)
-	return nil
+	return c, err
 }

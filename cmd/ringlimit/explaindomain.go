@@ -42,19 +42,11 @@ func (f *descriptorFlags) orKey(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func (f *descriptorFlags) request() (*descriptor.Request, error) {
-	req, err := adminapi.ParseDescriptors(f.domain, f.descriptors)
-	if err != nil {
-		return nil, fmt.Errorf("--descriptor: %w", err)
+func (c *command) explainDescriptors(ctx context.Context, f *descriptorFlags, file string) error {
+	if _, err := descriptor.ParseRequest(f.domain, f.descriptors); err != nil {
+		return fmt.Errorf("--descriptor: %w", err)
 	}
-	return req, nil
-}
-
-func (c *command) explainDescriptors(ctx context.Context, f *descriptorFlags, file string, admin *adminFlags) error {
-	if _, err := f.request(); err != nil {
-		return err
-	}
-	all, err := f.explain(ctx, file, admin)
+	all, err := f.explain(ctx, file, &c.admin)
 	if wrongField(err) == "domain" {
 		return fmt.Errorf("--%w", err)
 	}

@@ -2,44 +2,32 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // location is the response to GET /v1/keys/{key}.
 type location struct {
-	Key       string   `json:"key"`
-	Partition int      `json:"partition"`
-	Owner     string   `json:"owner"`
-	Tier      string   `json:"tier"`
-	Exempt    bool     `json:"exempt"`
-	Holders   []holder `json:"holders"`
+	Key       string            `json:"key"`
+	Partition int               `json:"partition"`
+	Owner     string            `json:"owner"`
+	Tier      string            `json:"tier"`
+	Exempt    bool              `json:"exempt"`
+	Holders   []adminapi.Holder `json:"holders"`
 	verdict
 }
 
-// holder is a node whose requests hold some of the counter.
-type holder struct {
-	Node     string `json:"node"`
-	Holds    int64  `json:"holds"`
-	Units    int64  `json:"units"`
-	OldestMS int64  `json:"oldest_ms"`
-}
-
 func (c *command) locate() *cobra.Command {
-	var admin adminFlags
 	var envoy descriptorFlags
-	var route, tier, ip string
-	var attributes []string
-	var own json.RawMessage
-	var literal bool
-	cmd := &cobra.Command{
+	var req clientRequest
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "locate {KEY | --account NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Show which node owns a client's counter and how much is left",
 		Long: `Show which node owns a client's counter, how much of the limit is left, and which nodes have
@@ -55,44 +43,37 @@ give the client a tier, the command also looks at every tier in which the client
 		Args: orAccount(envoy.orKey),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 && !cmd.Flags().Changed("account") {
-				return c.locateDescriptors(cmd, &admin, &envoy)
+				return c.locateDescriptors(cmd, &envoy)
 			}
 			key := ""
 			if len(args) > 0 {
 				key = args[0]
 			}
-			if err := validText(map[string]string{"KEY": key, "--route": route, "--tier": tier, "--ip": ip}); err != nil {
+			if err := validText(map[string]string{"KEY": key, "--route": req.Route, "--tier": req.Tier, "--ip": req.IP}); err != nil {
 				return err
 			}
-			if _, err := parseAttributes(attributes); err != nil {
+			if _, err := parseAttributes(req.pairs); err != nil {
 				return err
 			}
-			parameters := []string{"route", route, "tier", tier, "ip", ip, "limit", string(own)}
-			if literal {
+			parameters := []string{"route", req.Route, "tier", req.Tier, "ip", req.IP, "limit", string(req.Limit)}
+			if req.Literal {
 				parameters = append(parameters, "literal", "true")
 			}
-			for _, pair := range attributes {
+			for _, pair := range req.pairs {
 				parameters = append(parameters, "attribute", pair)
 			}
-			return c.showLocation(cmd, &admin, "/v1/keys/"+url.PathEscape(key)+query(parameters...), key, tier)
+			return c.showLocation(cmd, "/v1/keys/"+url.PathEscape(key)+query(parameters...), key, req.Tier)
 		},
-	}
-	f := cmd.Flags()
-	admin.bind(f, c.env)
-	f.StringVar(&route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
-	f.StringVar(&ip, "ip", "", "IP address of the client")
-	f.StringArrayVar(&attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, wholeAccountUsage)
-	bindLiteralKey(f, &literal)
-	bindLimit(f, &own)
+	})
+	req.bind(cmd.Flags(), oneTierUsage, wholeAccountUsage)
+	cmd.Flags().StringVar(&req.Route, "route", "", routeUsage)
 	envoy.bindInPlaceOf(cmd, "route", "tier", "ip", "attribute", "account", "limit", "literal")
 	return cmd
 }
 
-func (c *command) locateDescriptors(cmd *cobra.Command, admin *adminFlags, envoy *descriptorFlags) error {
+func (c *command) locateDescriptors(cmd *cobra.Command, envoy *descriptorFlags) error {
 	for _, text := range envoy.descriptors {
-		if err := c.showLocation(cmd, admin, "/v1/descriptors"+query("domain", envoy.domain, "descriptor", text), "", ""); err != nil {
+		if err := c.showLocation(cmd, "/v1/descriptors"+query("domain", envoy.domain, "descriptor", text), "", ""); err != nil {
 			return err
 		}
 	}
@@ -100,9 +81,9 @@ func (c *command) locateDescriptors(cmd *cobra.Command, admin *adminFlags, envoy
 }
 
 // showLocation prints the location at a path of the admin API, and its key and tier unless they are the given ones.
-func (c *command) showLocation(cmd *cobra.Command, admin *adminFlags, path, key, tier string) error {
+func (c *command) showLocation(cmd *cobra.Command, path, key, tier string) error {
 	var at location
-	return c.fetch(cmd.Context(), admin, path, &at, func(w io.Writer) {
+	return c.fetch(cmd.Context(), path, &at, func(w io.Writer) {
 		fmt.Fprintln(w, at.textFor(key))
 		isOtherTier := at.Tier != "" && at.Tier != rules.DefaultTier && at.Tier != limit.CallerTier
 		if key != "" && tier == "" && isOtherTier {
@@ -149,13 +130,13 @@ func (l location) text() string {
 	return fmt.Sprintf("%s owns the counter (partition %d); a check now: %s", owner, l.Partition, l.verdict.text())
 }
 
-func printHolders(w io.Writer, holders []holder) {
+func printHolders(w io.Writer, holders []adminapi.Holder) {
 	if len(holders) == 0 {
 		return
 	}
 	rows := [][]string{{"HOLDER", "HOLDS", "UNITS", "OLDEST"}}
 	for _, h := range holders {
-		node := printable(h.Node)
+		node := printable(string(h.Node))
 		if h.Node == "" {
 			node = "(not reported yet)"
 		}

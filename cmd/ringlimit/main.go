@@ -98,6 +98,8 @@ type command struct {
 	out       printer
 	stderr    io.Writer
 	logFormat string
+	admin     adminFlags
+	server    serverFlags
 
 	ownsProcess bool               // false in tests that run several commands in one process
 	queues      []*logqueue.Writer // see queueOutput

@@ -11,26 +11,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 )
 
 // memberList is the response to GET /v1/members.
 type memberList struct {
-	Members []listedMember `json:"members"`
-}
-
-type listedMember struct {
-	ID, State, Addr, Peer, Gossip string
-	Owner                         bool
-	RulesVersion                  uint64 `json:"rules_version"`
-	Version, Zone                 string
-	RulesFile                     string `json:"rules_file"`
-	Secrets                       []string
+	Members []adminapi.Member `json:"members"`
 }
 
 func (c *command) members() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "members",
 		Short: "List the members of the cluster",
 		Long: `List the members of the cluster, as one node sees them.
@@ -48,25 +39,23 @@ be lost if the node crashed. For details, use GET /v1/ring on the admin port.`,
 		Example: "  ringlimit members --admin http://127.0.0.1:7714",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			node, err := admin.client()
-			if err != nil {
-				return err
-			}
-			body, err := node.Get(cmd.Context(), "/v1/members")
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
 			var list memberList
-			return c.out.show(node, body, &list, func(w io.Writer) {
+			body, err := node.Get(cmd.Context(), "/v1/members", &list)
+			if err != nil {
+				return err
+			}
+			return c.out.show(body, func(w io.Writer) {
 				list.text(w)
 				list.secrets(w)
 				fmt.Fprintln(w)
 				printRing(cmd.Context(), w, node)
 			})
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }
 
 // unsaid stands for a value that a node has not reported. It keeps the columns in place for scripts.
@@ -76,9 +65,9 @@ func (l *memberList) text(w io.Writer) {
 	rows := [][]string{{"ID", "STATE", "OWNER", "HTTP", "PEER", "GOSSIP", "RULES", "VERSION", "RULE-FILE", "ZONE"}}
 	for _, m := range l.Members {
 		rows = append(rows, []string{m.ID, m.State, strconv.FormatBool(m.Owner), m.Addr, m.Peer, m.Gossip, strconv.FormatUint(m.RulesVersion, 10),
-			cmp.Or(m.Version, unsaid), cmp.Or(m.RulesFile, unsaid), zoneCell(m.Zone)})
+			cmp.Or(m.Version, unsaid), cmp.Or(m.RulesFile, unsaid), tableCell(m.Zone)})
 	}
-	if !slices.ContainsFunc(l.Members, func(m listedMember) bool { return m.Zone != "" }) {
+	if !slices.ContainsFunc(l.Members, func(m adminapi.Member) bool { return m.Zone != "" }) {
 		dropColumns(rows, "ZONE")
 	}
 	table(w, rows)
@@ -87,7 +76,7 @@ func (l *memberList) text(w io.Writer) {
 // secrets prints how many members accept each secret, the latest first, while there are several.
 func (l *memberList) secrets(w io.Writer) {
 	var known []string
-	most := func(a, b listedMember) int { return cmp.Compare(len(b.Secrets), len(a.Secrets)) }
+	most := func(a, b adminapi.Member) int { return cmp.Compare(len(b.Secrets), len(a.Secrets)) }
 	for _, m := range slices.SortedStableFunc(slices.Values(l.Members), most) { // a member with several secrets knows their order
 		for _, id := range m.Secrets {
 			if !slices.Contains(known, id) {
@@ -116,30 +105,14 @@ func (l *memberList) secrets(w io.Writer) {
 	}
 }
 
-// ringState is the part of GET /v1/ring that is printed.
-type ringState struct {
-	Node, Fingerprint             string
-	Members                       []string
-	Phases                        map[string]int
-	Incoming, Outgoing, Unguarded int
-}
-
 // printRing prints one line that says whether counters are moving to or from the node. If the
 // node has no ring yet, the command still succeeds.
 func printRing(ctx context.Context, w io.Writer, node *apiclient.Client) {
-	var ring ringState
-	body, err := node.Get(ctx, "/v1/ring")
-	if err == nil {
-		err = node.Decode(body, &ring)
-	}
-	if err != nil {
+	var r adminapi.Ring
+	if _, err := node.Get(ctx, "/v1/ring", &r); err != nil {
 		fmt.Fprintln(w, "no ring:", err)
 		return
 	}
-	ring.text(w)
-}
-
-func (r *ringState) text(w io.Writer) {
 	total := 0
 	for _, n := range r.Phases {
 		total += n

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -71,4 +72,19 @@ func table(w io.Writer, rows [][]string) {
 // plural returns a count and its noun. The count has no separators, because scripts read it.
 func plural(count int, noun string) string {
 	return fmt.Sprintf("%d %s", count, english.PluralWord(count, noun, ""))
+}
+
+// show prints a response: with --output json unchanged but on one line, and otherwise by inText.
+func (p *printer) show(body []byte, inText func(w io.Writer)) error {
+	if p.format != jsonFormat {
+		inText(p.w)
+		return nil
+	}
+	var line bytes.Buffer
+	if err := json.Compact(&line, body); err != nil {
+		return err
+	}
+	line.WriteByte('\n')
+	_, err := line.WriteTo(p.w)
+	return err
 }

@@ -29,8 +29,6 @@ type planFlags struct {
 	routes         int
 
 	madeUpKeys, ignorePathCase, realNames, staticRoutes bool
-
-	admin adminFlags
 }
 
 const planHelp = `Replay access logs against rules, or propose limits from the logs. No cluster is needed.
@@ -67,8 +65,8 @@ func (c *command) plan() *cobra.Command {
 	p.log.bind(f)
 	f.BoolVar(&p.madeUpKeys, "made-up-keys", false, "simulate the per-IP backstop: together, all keys from one IP address can use ten times the per-client limit")
 	f.BoolVar(&p.ignorePathCase, "ignore-path-case", false, "match paths case-insensitively, like the ignore_path_case setting")
-	f.StringVar(&p.admin.tokenFile, "admin-token-file", "", "`file` with the admin token, if --against is a URL")
-	p.admin.tls.bind(f)
+	f.StringVar(&c.admin.tokenFile, "admin-token-file", "", "`file` with the admin token, if --against is a URL")
+	c.admin.tls.bind(f)
 	return cmd
 }
 
@@ -188,16 +186,15 @@ func (c *command) question(ctx context.Context, p *planFlags) (q plan.Question, 
 		}
 	}
 	if strings.Contains(p.against, "://") {
-		p.admin.address, p.admin.env = p.against, c.env
-		node, err := p.admin.client()
+		c.admin.address, c.admin.env = p.against, c.env
+		node, err := c.admin.client()
 		if err != nil {
 			return q, err
 		}
 		q.Against, err = node.Rules(ctx)
-		if err != nil {
-			return q, err
-		}
-	} else if p.against != "" {
+		return q, err
+	}
+	if p.against != "" {
 		q.Against, err = readRules(p.against)
 	}
 	return q, err

@@ -20,7 +20,6 @@ import (
 
 // raiseFlags are the flags of the command raise.
 type raiseFlags struct {
-	admin                adminFlags
 	ends                 endFlags
 	rule, reason         string
 	limit, burst         int64
@@ -30,7 +29,7 @@ type raiseFlags struct {
 
 func (c *command) raise() *cobra.Command {
 	var f raiseFlags
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "raise {IP-OR-KEY | --account NAME | --everyone}",
 		Short: "Give a customer, or everyone, a higher limit for a while",
 		Long: `Raise one limit of a key, an account or an IP address until a given time, or end such a raise.
@@ -57,8 +56,7 @@ changes to the rule file.`,
 			}
 			return c.sendRaise(cmd, &f, raise)
 		},
-	}
-	f.admin.bind(cmd.Flags(), c.env)
+	})
 	cmd.Flags().String("account", "", "raise a limit of this account")
 	cmd.Flags().BoolVar(&f.everyone, "everyone", false, "raise a limit in code for all clients")
 	cmd.Flags().StringVar(&f.rule, "rule", "", "name of the rule, or of the limit in code")
@@ -67,7 +65,7 @@ changes to the rule file.`,
 	f.ends.bind(cmd, "raise")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "a note for operators, which the client never sees")
 	cmd.Flags().BoolVar(&f.end, "end", false, "end the raise now")
-	cmd.Flags().BoolVar(&f.literal, "literal", false, literalBlockUsage)
+	cmd.Flags().BoolVar(&f.literal, "literal", false, literalUsage)
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "check the change and print its consequences, but change nothing")
 	for _, flag := range []string{"limit", "burst", "for", "until", "reason"} {
 		cmd.MarkFlagsMutuallyExclusive("end", flag)
@@ -114,35 +112,26 @@ func (f *raiseFlags) raiseOf(cmd *cobra.Command, args []string) (rules.Raise, er
 }
 
 func (c *command) sendRaise(cmd *cobra.Command, f *raiseFlags, raise rules.Raise) error {
-	node, err := f.admin.client()
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}
 	name := rules.EntityName{Kind: rules.RaiseEntity, Name: raise.Name()}
-	c.answerAsTyped(name)
 	ask := apiclient.Request{Method: http.MethodDelete, Path: adminapi.EntityPath(name), DryRun: f.dryRun}
 	if !f.end {
 		ask.Method = http.MethodPut
 		ask.Body = raiseBody(raise)
+		return c.change(cmd.Context(), node, name, ask, func(result state) error { return c.showRaise(node, result) })
 	}
-	a, err := node.Send(cmd.Context(), ask)
-	if f.end && apiclient.IsNotFound(err) {
-		return missingRaise(raise)
-	}
-	if err != nil {
-		return err
-	}
-	if f.dryRun {
-		return c.showOutcome(node, a.Body)
-	}
-	c.printWarnings(a.Warnings)
-	c.warnUnlessStored(node.Confirmation())
-	if f.end {
-		return c.out.print(deletion{Entity: name.String(), Deleted: true, Confirmation: node.Confirmation()}, func(w io.Writer) {
+	err = c.change(cmd.Context(), node, name, ask, func(result state) error {
+		return c.out.print(deletion{Entity: result.Entity, Deleted: true, Confirmation: result.Confirmation}, func(w io.Writer) {
 			fmt.Fprintf(w, "ended the raise of %q for %s\n", raise.Rule, customerOfRaise(raise))
 		})
+	})
+	if apiclient.HasStatus(err, http.StatusNotFound) {
+		return missingRaise(raise)
 	}
-	return c.showRaise(node, &a)
+	return err
 }
 
 func missingRaise(r rules.Raise) error {
@@ -162,14 +151,12 @@ func raiseBody(r rules.Raise) []byte {
 }
 
 // showRaise prints the response to the PUT of a raise.
-func (c *command) showRaise(node *apiclient.Client, a *apiclient.Response) error {
+func (c *command) showRaise(node *apiclient.Client, result state) error {
 	var stored rules.Raise
-	if err := node.Decode(a.Body, &stored); err != nil {
+	if err := node.Decode(result.Body, &stored); err != nil {
 		return err
 	}
-	name := rules.EntityName{Kind: rules.RaiseEntity, Name: stored.Name()}
-	created := a.Status == http.StatusCreated
-	result := state{Entity: name.String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}
+	result.Entity = rules.EntityName{Kind: rules.RaiseEntity, Name: stored.Name()}.String()
 	return c.out.print(result, func(w io.Writer) {
 		fmt.Fprintf(w, "raised %q to %d for %s until %s\n", stored.Rule, stored.Limit, customerOfRaise(stored), stored.Until.Format(time.RFC3339))
 	})
@@ -183,8 +170,7 @@ func customerOfRaise(r rules.Raise) string {
 }
 
 func (c *command) raises() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:     "raises",
 		Short:   "List the raised limits",
 		Long:    `Show the raises that have not ended, with their authors and reasons.`,
@@ -192,11 +178,9 @@ func (c *command) raises() *cobra.Command {
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var list adminapi.RaiseList
-			return c.fetch(cmd.Context(), &admin, adminapi.RaisesPath, &list, func(w io.Writer) { raisesText(w, list.Raises) })
+			return c.fetch(cmd.Context(), adminapi.RaisesPath, &list, func(w io.Writer) { raisesText(w, list.Raises) })
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }
 
 func raisesText(w io.Writer, raises []status.Raise) {

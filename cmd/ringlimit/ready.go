@@ -5,6 +5,8 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
+
+	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 )
 
 // readiness is the response to GET /readyz.
@@ -14,7 +16,6 @@ type readiness struct {
 }
 
 func (c *command) ready() *cobra.Command {
-	var server serverFlags
 	cmd := &cobra.Command{
 		Use:   "ready",
 		Short: "Check whether one node is ready for requests",
@@ -25,23 +26,23 @@ Exits with 0 if the node is ready, 1 if it is not, and 2 if it cannot be reached
 		Example: "  ringlimit ready",
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			node, err := server.client()
-			if err != nil {
-				return err
-			}
-			body, err := node.Readiness(cmd.Context())
+			node, err := c.server.client()
 			if err != nil {
 				return err
 			}
 			var answer readiness
-			err = c.out.show(node, body, &answer, answer.print)
+			body, err := node.Get(cmd.Context(), apiclient.ReadyPath, &answer)
+			if err != nil {
+				return err
+			}
+			err = c.out.show(body, answer.print)
 			if err == nil && !answer.isReady() {
 				return errUnhealthy
 			}
 			return err
 		},
 	}
-	server.bind(cmd.Flags())
+	c.server.bind(cmd.Flags())
 	return cmd
 }
 

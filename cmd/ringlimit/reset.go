@@ -1,36 +1,15 @@
 package main
 
 import (
-	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
-
-// resetRequest is the body of POST /v1/reset.
-type resetRequest struct {
-	Readable   bool              `json:"readable"` // as in checkRequest
-	Key        string            `json:"key,omitempty"`
-	Route      string            `json:"route,omitempty"`
-	Tier       string            `json:"tier,omitempty"`
-	IP         string            `json:"ip,omitempty"`
-	Attributes map[string]string `json:"attributes,omitempty"`
-	Secret     bool              `json:"secret,omitempty"`
-	Literal    bool              `json:"literal,omitempty"`
-	Limit      json.RawMessage   `json:"limit,omitempty"`
-	Rule       *string           `json:"rule,omitempty"`
-
-	Domain      string   `json:"domain,omitempty"`
-	Descriptors []string `json:"descriptors,omitempty"`
-}
 
 // resetResult is the response to POST /v1/reset.
 type resetResult struct {
@@ -47,24 +26,10 @@ type clearedLimit struct {
 	Tier string `json:"tier,omitzero"`
 }
 
-// bindClient defines the flags that describe a client, for both reset and usage.
-func (r *resetRequest) bindClient(f *pflag.FlagSet, attributes *[]string) {
-	f.StringVar(&r.Tier, "tier", "", allTiersUsage)
-	f.StringVar(&r.IP, "ip", "", "IP address of the client")
-	f.StringArrayVar(attributes, "attribute", nil, "attribute of the client, such as org=acme (repeatable)")
-	bindAccount(f, wholeAccountUsage)
-	f.BoolVar(&r.Secret, "secret", false, "mark KEY as confidential, so that nodes store and show only its hash")
-	bindLiteralKey(f, &r.Literal)
-	bindLimit(f, &r.Limit)
-}
-
 func (c *command) reset() *cobra.Command {
-	var server serverFlags
-	var admin adminFlags
 	var envoy descriptorFlags
-	var req resetRequest
+	var req clientRequest
 	var rule string
-	var attributes []string
 	cmd := &cobra.Command{
 		Use:   "reset {KEY | --account NAME | --rule NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Give a client its whole quota back",
@@ -101,57 +66,28 @@ with 2, unless you add --literal.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("rule") {
-				req.Rule = &rule // even an empty one, so that the node refuses it
+				req.Rule = &rule
 			}
 			req.Domain = envoy.domain
 			req.Descriptors = envoy.descriptors
-			if err := req.complete(args, attributes); err != nil {
-				return err
-			}
-			node, err := eitherPortClient(cmd.Flags(), &server, &admin)
-			if err != nil {
-				return err
-			}
-			return c.askReset(cmd, node, &req)
+			return c.askReset(cmd, args, &req)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&rule, "rule", "", "reset only the rule with this name (default: all of the client's rules)")
 	f.StringVar(&req.Route, "route", "", `reset only the limits of this route, such as "POST /v1/charges"`)
-	req.bindClient(f, &attributes)
+	req.bind(f, allTiersUsage, wholeAccountUsage)
+	f.BoolVar(&req.Secret, "secret", false, secretUsage)
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")
-	server.bind(f)
-	admin.bindAddress(f, c.env)
+	c.server.bind(f)
+	c.admin.bindAddress(f, c.env)
 	settings.AcceptSpellings(f)
 	return cmd
 }
 
-// complete adds the key and the attributes, and checks that all texts can be sent as JSON.
-func (r *resetRequest) complete(args, attributes []string) (err error) {
-	if len(args) > 0 {
-		r.Key = args[0]
-	}
-	r.IP = cmp.Or(r.IP, addressInKey(r.Key, r.Literal))
-	r.Attributes, err = parseAttributes(attributes)
-	if err != nil {
-		return err
-	}
-	return validText(map[string]string{
-		"KEY": r.Key, "--route": r.Route, "--tier": r.Tier, "--ip": r.IP,
-		"--descriptor": strings.Join(r.Descriptors, " "),
-	})
-}
-
-func (c *command) askReset(cmd *cobra.Command, node *apiclient.Client, req *resetRequest) error {
-	body, err := node.Post(cmd.Context(), "/v1/reset?search=true", req)
-	if err != nil {
-		return err
-	}
+func (c *command) askReset(cmd *cobra.Command, args []string, req *clientRequest) error {
 	var result resetResult
-	if err := node.Decode(body, &result); err != nil {
-		return err
-	}
-	if err := brokenAddress(req.Key, req.Literal); err != nil && result.foundNoClient() {
+	if _, err := c.searchClient(cmd, args, "/v1/reset", req, &result); err != nil {
 		return err
 	}
 	if err := c.out.print(&result, result.print); err != nil {

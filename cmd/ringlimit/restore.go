@@ -17,10 +17,9 @@ import (
 const mostListedItems = 20
 
 func (c *command) restore() *cobra.Command {
-	var admin adminFlags
 	var options adminapi.RestoreOptions
 	var replaceRules, keepRules bool
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "restore FILE",
 		Short: "Merge a backup into the cluster",
 		Long: `Merge a backup into the cluster. This deletes nothing and lowers no counter.
@@ -38,19 +37,18 @@ lists them. Restoring the same backup again leaves the rules alone.`,
 			case keepRules:
 				options.Rules = adminapi.KeepRules
 			}
-			return c.restoreFile(cmd, &admin, args[0], options)
+			return c.restoreFile(cmd, args[0], options)
 		},
-	}
+	})
 	f := cmd.Flags()
 	f.BoolVar(&options.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
 	f.BoolVar(&replaceRules, "replace-rules", false, "write the backup's rules and bans even if it was restored before")
 	f.BoolVar(&keepRules, "keep-rules", false, "restore only the counters")
-	admin.bind(f, c.env)
 	return cmd
 }
 
-func (c *command) restoreFile(cmd *cobra.Command, admin *adminFlags, path string, options adminapi.RestoreOptions) error {
-	node, err := admin.client()
+func (c *command) restoreFile(cmd *cobra.Command, path string, options adminapi.RestoreOptions) error {
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}
@@ -62,12 +60,11 @@ func (c *command) restoreFile(cmd *cobra.Command, admin *adminFlags, path string
 	if err := checkBackup(file); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	body, err := node.UploadBackup(cmd.Context(), file, options)
+	report, body, err := node.UploadBackup(cmd.Context(), file, options)
 	if err != nil {
 		return err
 	}
-	var report adminapi.RestoreReport
-	if err := c.out.show(node, body, &report, func(w io.Writer) { printRestoreReport(w, &report, options) }); err != nil {
+	if err := c.out.show(body, func(w io.Writer) { printRestoreReport(w, &report, options) }); err != nil {
 		return err
 	}
 	if report.Partial != "" {

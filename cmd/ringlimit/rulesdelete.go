@@ -21,20 +21,15 @@ type deletion struct {
 	PublishedLists []string `json:"published_lists,omitempty"` // those that still ban the address
 
 	adminapi.Confirmation
-}
 
-// warnedDeletion is a deletion with the node's warnings about it.
-type warnedDeletion struct {
-	deletion
-
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings       []string `json:"warnings,omitempty"`         // only of `rules delete`
+	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks; only of `unban`
 }
 
 func (c *command) deleteRules() *cobra.Command {
-	var admin adminFlags
 	var of target
 	var change changeFlags
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "delete {TIER | --client ID | --account NAME | --domain NAME | --blocked NAME | --exempt NAME}",
 		Short: "Delete a tier, client, domain or list entry in the whole cluster",
 		Long: `Delete a tier, a client's entry, an Envoy domain, or an entry in the "blocked" or
@@ -52,7 +47,7 @@ deleted item from the rule file, because editing it there restores it.`,
 			if err != nil {
 				return err
 			}
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -67,7 +62,7 @@ deleted item from the rule file, because editing it there restores it.`,
 				return c.showOutcome(node, a.Body)
 			}
 			c.printWarnings(a.Warnings)
-			result := warnedDeletion{deletion{name.String(), true, a.RuleFileUntil, a.PublishedLists, node.Confirmation()}, a.Warnings}
+			result := deletion{name.String(), true, a.RuleFileUntil, a.PublishedLists, node.Confirmation(), a.Warnings, nil}
 			return c.out.print(result, func(w io.Writer) {
 				fmt.Fprintln(w, "deleted", name)
 				if a.RuleFileUntil != "" {
@@ -78,8 +73,7 @@ deleted item from the rule file, because editing it there restores it.`,
 				}
 			})
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	of.bind(cmd)
 	change.bind(cmd)
 	return cmd

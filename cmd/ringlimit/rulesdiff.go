@@ -10,8 +10,7 @@ import (
 )
 
 func (c *command) diffRules() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "diff FILE",
 		Short: "Compare a rule file with the active rules",
 		Long: `Show how a rule file differs from the active rules of a node.
@@ -27,7 +26,7 @@ Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an 
 			if err != nil {
 				return err
 			}
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -45,7 +44,5 @@ Exits with 0 if there is no difference, 1 if there is a difference, and 2 on an 
 			}
 			return err
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }

@@ -19,12 +19,11 @@ import (
 )
 
 func (c *command) explainRules() *cobra.Command {
-	var admin adminFlags
 	var req adminapi.ExplainRequest
 	var file, account string
 	var bits int
 	var envoy descriptorFlags
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "explain {--key KEY | --account NAME | --domain NAME --descriptor PAIRS}",
 		Short: "Show which rules apply to a request and why",
 		Long: `Show which rules match a request, and why each rule does or does not apply. This command
@@ -34,7 +33,7 @@ uses no quota.`,
 		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if envoy.domain != "" {
-				return c.explainDescriptors(cmd.Context(), &envoy, file, &admin)
+				return c.explainDescriptors(cmd.Context(), &envoy, file)
 			}
 			if err := validText(map[string]string{"--key": req.Key, "--route": req.Route, "--tier": req.Tier, "--ip": req.IP}); err != nil {
 				return err
@@ -59,26 +58,25 @@ uses no quota.`,
 			if file != "" {
 				x, err = explainByFile(file, bits, req)
 			} else {
-				x, err = explainByNode(cmd.Context(), &admin, req)
+				x, err = c.explainByNode(cmd.Context(), req)
 			}
 			if err != nil {
 				return err
 			}
 			return c.out.print(x, func(w io.Writer) { explanationText(w, &x) })
 		},
-	}
+	})
 	f := cmd.Flags()
 	f.StringVar(&req.Key, "key", "", "key of the client, or its IP address")
 	f.StringVar(&account, "account", "", wholeAccountUsage)
-	bindLiteralKey(f, &req.Literal)
-	f.StringVar(&req.Route, "route", "", `route of the request, such as "POST /v1/charges"`)
-	f.StringVar(&req.Tier, "tier", "", `tier of the client (default: the client's assigned tier, or else the tier "default")`)
+	f.BoolVar(&req.Literal, "literal", false, literalUsage)
+	f.StringVar(&req.Route, "route", "", routeUsage)
+	f.StringVar(&req.Tier, "tier", "", oneTierUsage)
 	f.StringVar(&req.IP, "ip", "", "IP address of the client")
 	f.StringToStringVar((*map[string]string)(&req.Attributes), "attribute", nil, "attribute of the request, as name=value (repeatable)")
 	f.IntVar(&bits, "ipv6-prefix", customer.DefaultIPv6Prefix, "length of the IPv6 prefix that identifies a client, like the identity.ipv6_prefix setting; used only with --rules")
 	f.StringVar(&file, "rules", "", "use this rule file instead of a node's active rules")
 	f.BoolVar(&req.IgnorePathCase, "ignore-path-case", false, "match paths case-insensitively; automatic if you query a node that has ignore_path_case turned on")
-	admin.bind(f, c.env)
 	envoy.bindInPlaceOf(cmd, "key", "account")
 	cmd.MarkFlagsMutuallyExclusive("rules", "admin")
 	cmd.MarkFlagsMutuallyExclusive("ipv6-prefix", "admin")
@@ -93,8 +91,8 @@ func explainByFile(file string, ipv6Prefix int, req adminapi.ExplainRequest) (ex
 	return adminapi.ExplainCheck(set.WithIPv6Prefix(ipv6Prefix), req, time.Now())
 }
 
-func explainByNode(ctx context.Context, admin *adminFlags, req adminapi.ExplainRequest) (x explain.Explanation, err error) {
-	node, err := admin.client()
+func (c *command) explainByNode(ctx context.Context, req adminapi.ExplainRequest) (x explain.Explanation, err error) {
+	node, err := c.admin.client()
 	if err != nil {
 		return x, err
 	}

@@ -41,13 +41,11 @@ func (t *target) take(cmd *cobra.Command, args []string) (rest []string, err err
 		}
 		return args, validText(map[string]string{"--client": t.client})
 	}
-	if cmd.Flags().Changed("account") {
-		_, err := schema.ParseEntityName("account/" + t.account)
-		return args, err
-	}
-	if cmd.Flags().Changed("domain") {
-		_, err := schema.ParseEntityName("domain/" + t.domain)
-		return args, err
+	for _, kind := range []string{"account", "domain"} {
+		if cmd.Flags().Changed(kind) {
+			_, err := schema.ParseEntityName(kind + "/" + cmd.Flag(kind).Value.String())
+			return args, err
+		}
 	}
 	if cmd.Flags().Changed("blocked") || cmd.Flags().Changed("exempt") {
 		if t.blocked == "" && t.exempt == "" {
@@ -92,9 +90,8 @@ type state struct {
 }
 
 func (c *command) getRules() *cobra.Command {
-	var admin adminFlags
 	var of target
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "get [TIER | --client ID | --account NAME | --domain NAME]",
 		Short: "Print the active rules",
 		Long: `Print the active rules as JSON, with one rule per line.
@@ -106,7 +103,7 @@ Envoy domain, the output is valid input for "ringlimit rules put". The version o
   ringlimit rules get free`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -122,8 +119,7 @@ Envoy domain, the output is valid input for "ringlimit rules put". The version o
 			}
 			return c.showRules(cmd, node, adminapi.EntityPath(n), n.String(), &entry{})
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	of.bind(cmd)
 	return cmd
 }

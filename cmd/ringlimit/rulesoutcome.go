@@ -1,15 +1,18 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
 // changeFlags are the flags of all commands that change one entity.
@@ -37,6 +40,23 @@ func tagOf(text string) string {
 		return text
 	}
 	return `"` + text + `"`
+}
+
+// change sends the change of one entity, and prints the node's warnings. It prints the outcome of a PATCH or a dry run
+// itself, and passes any other result to show.
+func (c *command) change(ctx context.Context, node *apiclient.Client, name rules.EntityName, ask apiclient.Request, show func(state) error) error {
+	c.answerAsTyped(name)
+	a, err := node.Send(ctx, ask)
+	if err != nil {
+		return err
+	}
+	if ask.DryRun || ask.Method == http.MethodPatch {
+		return c.showOutcome(node, a.Body)
+	}
+	c.printWarnings(a.Warnings)
+	c.warnUnlessStored(node.Confirmation())
+	created := a.Status == http.StatusCreated
+	return show(state{Entity: name.String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()})
 }
 
 const dryRunNotice = "this was a dry run; nothing has changed"
@@ -83,5 +103,16 @@ func (c *command) printWarnings(warnings []string) {
 func printLines(w io.Writer, lines []string) {
 	for _, line := range lines {
 		fmt.Fprintln(w, printable(line))
+	}
+}
+
+// warnUnlessStored warns if some nodes have not stored a change.
+func (c *command) warnUnlessStored(result adminapi.Confirmation) {
+	if result.Unconfirmed {
+		fmt.Fprintln(c.stderr, "warning: no other node has stored the change; it may be lost if this node fails")
+	}
+	if len(result.UnreachedNodes) > 0 {
+		names := printable(strings.Join(result.UnreachedNodes, ", "))
+		fmt.Fprintf(c.stderr, "warning: %s did not confirm the change, and may still use the old rules\n", names)
 	}
 }

@@ -19,11 +19,10 @@ import (
 )
 
 func (c *command) putRules() *cobra.Command {
-	var admin adminFlags
 	var of target
 	var change changeFlags
 	var all bool
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "put {TIER | --client ID | --account NAME | --domain NAME | --all} FILE",
 		Short: "Change the rules of a tier, client or domain, or restore a backup",
 		Long: `Change the rules of a tier, client or Envoy domain in the whole cluster.
@@ -54,7 +53,7 @@ the node refuses any item, nothing changes.`,
 			onlyFile := len(args) == 1 && !slices.ContainsFunc(targetFlags, cmd.Flags().Changed)
 			switch {
 			case all && onlyFile:
-				return c.restoreRules(cmd, &admin, args[0], change.dryRun)
+				return c.restoreRules(cmd, args[0], change.dryRun)
 			case all:
 				return errors.New("--all: takes one file and nothing else; " + putOneHint)
 			case onlyFile: // an empty variable in place of the tier must not overwrite all tiers
@@ -71,7 +70,7 @@ the node refuses any item, nothing changes.`,
 			if err != nil {
 				return err
 			}
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
@@ -82,8 +81,7 @@ the node refuses any item, nothing changes.`,
 			ask.Body = body
 			return c.put(cmd, node, of.name(), file, ask)
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	of.bind(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "upload everything in the rule file, such as a backup")
 	change.bind(cmd)
@@ -91,27 +89,17 @@ the node refuses any item, nothing changes.`,
 }
 
 func (c *command) put(cmd *cobra.Command, node *apiclient.Client, n rules.EntityName, file string, ask apiclient.Request) error {
-	c.answerAsTyped(n)
-	a, err := node.Send(cmd.Context(), ask)
+	err := c.change(cmd.Context(), node, n, ask, func(result state) error {
+		verb := "changed"
+		if *result.Created {
+			verb = "created"
+		}
+		return c.out.print(result, func(w io.Writer) { fmt.Fprintf(w, "%s %s, etag %s\n", verb, n, result.ETag) })
+	})
 	if refused, ok := errors.AsType[*apiclient.Error](err); ok && len(refused.Errors) > 0 {
 		return errors.New(strings.Join(refused.Lines(file+":"), "\n"))
 	}
-	if err != nil {
-		return err
-	}
-	if ask.DryRun {
-		return c.showOutcome(node, a.Body)
-	}
-	c.printWarnings(a.Warnings)
-	c.warnUnlessStored(node.Confirmation())
-	created := a.Status == 201
-	return c.out.print(state{Entity: n.String(), ETag: a.ETag, Created: &created, Body: a.Body, Warnings: a.Warnings, Confirmation: node.Confirmation()}, func(w io.Writer) {
-		verb := "changed"
-		if created {
-			verb = "created"
-		}
-		fmt.Fprintf(w, "%s %s, etag %s\n", verb, n, a.ETag)
-	})
+	return err
 }
 
 // maxPutBytes is more than a node accepts for any tier, client or domain.

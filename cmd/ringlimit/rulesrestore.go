@@ -30,7 +30,7 @@ type appliedFile struct {
 }
 
 // restoreRules is `rules put --all FILE`, which uploads a whole rule file.
-func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file string, dryRun bool) error {
+func (c *command) restoreRules(cmd *cobra.Command, file string, dryRun bool) error {
 	if cmd.Flags().Changed("if-match") {
 		return errors.New("--if-match: does not apply to a whole rule file; " + putOneHint)
 	}
@@ -38,7 +38,7 @@ func (c *command) restoreRules(cmd *cobra.Command, admin *adminFlags, file strin
 	if err != nil {
 		return err
 	}
-	node, err := admin.client()
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}

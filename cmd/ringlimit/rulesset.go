@@ -15,12 +15,11 @@ import (
 )
 
 func (c *command) setRules() *cobra.Command {
-	var admin adminFlags
 	var of target
 	var change changeFlags
 	var unset []string
 	var until string
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "set {--account NAME | --client ID} [FIELD=VALUE]...",
 		Short: "Change some fields of an account or client",
 		Long: `Change some fields of an account's or client's entry, and keep all others, even if somebody
@@ -50,19 +49,13 @@ entry, and applies again afterwards.`,
 			if err != nil {
 				return err
 			}
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
-			c.answerAsTyped(of.name())
-			a, err := node.Send(cmd.Context(), ask)
-			if err != nil {
-				return err
-			}
-			return c.showOutcome(node, a.Body)
+			return c.change(cmd.Context(), node, of.name(), ask, nil)
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	change.bind(cmd)
 	cmd.Flags().StringVar(&of.client, "client", "", "change this client's entry")
 	cmd.Flags().StringVar(&of.account, "account", "", "change this account's entry")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,8 +15,7 @@ import (
 )
 
 func (c *command) status() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "status",
 		Short: "Show the health of the cluster",
 		Long: `Show any problems in the cluster, and the load on each node. You can ask any node.
@@ -29,28 +27,26 @@ critical problem, and 2 if the node cannot be reached.`,
 		Args: exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var is status.Cluster
-			err := c.fetch(cmd.Context(), &admin, "/v1/status", &is, func(w io.Writer) { printStatus(w, &is) })
+			err := c.fetch(cmd.Context(), "/v1/status", &is, func(w io.Writer) { printStatus(w, &is) })
 			if err == nil && !healthy(&is) {
 				return errUnhealthy
 			}
 			return err
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }
 
 // fetch gets a path of the admin port into v, and prints it.
-func (c *command) fetch(ctx context.Context, admin *adminFlags, path string, v any, inText func(io.Writer)) error {
-	node, err := admin.client()
+func (c *command) fetch(ctx context.Context, path string, v any, inText func(io.Writer)) error {
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}
-	body, err := node.Get(ctx, path)
+	body, err := node.Get(ctx, path, v)
 	if err != nil {
 		return err
 	}
-	return c.out.show(node, body, v, inText)
+	return c.out.show(body, inText)
 }
 
 func healthy(c *status.Cluster) bool {
@@ -67,12 +63,12 @@ func printStatus(w io.Writer, c *status.Cluster) {
 	rows := [][]string{{"NODE", "STATE", "PARTITIONS", "COUNTERS", "MEMORY", "ALLOWED/S", "DENIED/S", "LEASES", "BY-LEASE/S", "HOLDS", "HELD", "ZONE", "UP"}}
 	for _, n := range c.Nodes {
 		if n.Silent != "" {
-			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, zoneCell(n.Zone), printable(n.Silent)})
+			rows = append(rows, []string{n.ID, "silent", strconv.Itoa(n.Partitions), unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, unsaid, tableCell(n.Zone), printable(n.Silent)})
 			continue
 		}
 		rows = append(rows, []string{n.ID, stateCell(&n), strconv.Itoa(n.Partitions), fmt.Sprint(n.Counters), fmt.Sprint(n.Bytes*100/max(n.MaxBytes, 1), "%"),
 			perSecond(n.Latest.Allowed), perSecond(n.Latest.Denied), strconv.Itoa(n.Leases), perSecond(n.Latest.Leased),
-			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), zoneCell(n.Zone), c.Time.Sub(n.Started).Round(time.Second).String()})
+			strconv.Itoa(n.Holds), fmt.Sprint(n.Held), tableCell(n.Zone), c.Time.Sub(n.Started).Round(time.Second).String()})
 	}
 	if !slices.ContainsFunc(c.Nodes, func(n status.Node) bool { return n.Leases > 0 || n.Latest.Leased > 0 }) {
 		dropColumns(rows, "LEASES", "BY-LEASE/S")
@@ -103,8 +99,6 @@ func stateCell(n *status.Node) string {
 	}
 	return n.State
 }
-
-func zoneCell(zone string) string { return printable(cmp.Or(zone, unsaid)) }
 
 // dropColumns takes the columns with these titles out of a table.
 func dropColumns(rows [][]string, titles ...string) {
@@ -153,8 +147,7 @@ func printable(text string) string {
 }
 
 func (c *command) rulesHistory() *cobra.Command {
-	var admin adminFlags
-	cmd := &cobra.Command{
+	return c.withAdminFlags(&cobra.Command{
 		Use:   "history",
 		Short: "List recent rule changes",
 		Long: `List recent rule changes, and the resets through the admin API, with the token that made each.
@@ -163,11 +156,9 @@ The history has up to 300 items, and survives restarts.`,
 		Args:    exactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var is status.Cluster
-			return c.fetch(cmd.Context(), &admin, "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History, is.Resets) })
+			return c.fetch(cmd.Context(), "/v1/history", &is, func(w io.Writer) { printHistory(w, is.History, is.Resets) })
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
-	return cmd
+	})
 }
 
 // printHistory prints the changes in their order, with the resets between them. Both lists have the newest first.

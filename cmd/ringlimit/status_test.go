@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -85,7 +86,7 @@ func TestZonesAreShown(t *testing.T) {
 	}
 
 	var members strings.Builder
-	list := memberList{Members: []listedMember{{ID: "a"}, {ID: "b", Zone: "rack-1"}}}
+	list := memberList{Members: []adminapi.Member{{ID: "a"}, {ID: "b", Zone: "rack-1"}}}
 	list.text(&members)
 	got = strings.Join(strings.Fields(members.String()), " ")
 	if !strings.HasSuffix(got, "RULE-FILE ZONE a false 0 - - - b false 0 - - rack-1") {

@@ -15,9 +15,8 @@ import (
 )
 
 func (c *command) top() *cobra.Command {
-	var admin adminFlags
 	var lines int
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "top",
 		Short: "List the most denied clients and the clients near a limit",
 		Long: `Print three lists for the whole cluster, covering the last minute: the clients that were
@@ -30,10 +29,9 @@ Dry runs are marked "shadow", and come after the enforced limits.`,
 				return errors.New("--lines: must be at least 1")
 			}
 			var top status.Top
-			return c.fetch(cmd.Context(), &admin, "/v1/top", &top, func(w io.Writer) { printTop(w, &top, lines) })
+			return c.fetch(cmd.Context(), "/v1/top", &top, func(w io.Writer) { printTop(w, &top, lines) })
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "number of rows in each list; JSON output ignores this flag and shows up to 100 clients")
 	return cmd
 }

@@ -15,10 +15,9 @@ import (
 )
 
 func (c *command) unban() *cobra.Command {
-	var admin adminFlags
 	var literal, liftFile bool
 	var from, reason string
-	cmd := &cobra.Command{
+	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "unban {IP-OR-KEY | --account NAME}",
 		Short: "End the ban of an IP address, a network or a client",
 		Long: `End the ban of an address, network or key. An IPv6 address stands for its whole /64.
@@ -45,7 +44,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("from") || cmd.Flags().Changed("reason") {
-				return c.unblockMany(cmd, &admin, args, from, reason)
+				return c.unblockMany(cmd, args, from, reason)
 			}
 			entry, err := selectedBlock(cmd, args, literal)
 			if err != nil { // such a key may be blocked all the same
@@ -54,17 +53,16 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 			if err != nil {
 				return err
 			}
-			node, err := admin.client()
+			node, err := c.admin.client()
 			if err != nil {
 				return err
 			}
 			return c.deleteBlock(cmd, node, entry, liftFile)
 		},
-	}
-	admin.bind(cmd.Flags(), c.env)
+	})
 	cmd.Flags().String("account", "", "unban this account")
 	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban")
-	cmd.Flags().BoolVar(&literal, "literal", false, literalBlockUsage)
+	cmd.Flags().BoolVar(&literal, "literal", false, literalUsage)
 	cmd.Flags().StringVar(&from, "from", "", "unban the clients in this `file`; the rule file's bans remain")
 	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses, networks and keys with this reason")
 	for _, flag := range []string{"from", "reason"} {
@@ -72,12 +70,6 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 		cmd.MarkFlagsMutuallyExclusive(flag, "account")
 	}
 	return cmd
-}
-
-// unblocking is the result of `unban` with --output json.
-type unblocking struct {
-	deletion
-	StillBlockedBy []string `json:"still_blocked_by,omitempty"` // networks
 }
 
 func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry rules.ListEntry, liftFile bool) error {
@@ -103,7 +95,7 @@ func (c *command) deleteBlock(cmd *cobra.Command, node *apiclient.Client, entry 
 			causes = append(causes, ip)
 		}
 	}
-	result := unblocking{deletion{blockName(entry).String(), true, ruleFileUntil, lists, node.Confirmation()}, unbanned.StillBlockedBy}
+	result := deletion{blockName(entry).String(), true, ruleFileUntil, lists, node.Confirmation(), nil, unbanned.StillBlockedBy}
 	return c.out.print(result, func(w io.Writer) {
 		if len(causes) == 0 {
 			fmt.Fprintln(w, "unbanned", subjectOf(entry))

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
@@ -41,10 +40,8 @@ type limitUsage struct {
 }
 
 func (c *command) usage() *cobra.Command {
-	var server serverFlags
-	var admin adminFlags
-	var req resetRequest // it describes a client in the same way
-	var attributes []string
+	var req clientRequest
+	var export exportFlags
 	cmd := &cobra.Command{
 		Use:   "usage {KEY | --account NAME}",
 		Short: "Show what a client has used of its limits",
@@ -69,41 +66,30 @@ of the HTTP port.`,
   ringlimit usage cust_42 --tier pro --attribute org=acme
   ringlimit usage --all --rule monthly --above 80% --output csv
   ringlimit usage --all --previous --rule monthly --output csv --file invoices.csv`,
-		Args: orAccount(exactArgs(1)),
+		Args: func(cmd *cobra.Command, args []string) error {
+			return export.checkArgs(cmd, args, c.out.format)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := req.complete(args, attributes); err != nil {
-				return err
+			if export.all || export.filter.Previous {
+				return c.exportUsage(cmd.Context(), args, &req, &export)
 			}
-			node, err := eitherPortClient(cmd.Flags(), &server, &admin)
+			var report usageReport
+			body, err := c.searchClient(cmd, args, "/v1/usage", &req, &report)
 			if err != nil {
 				return err
 			}
-			return c.askUsage(cmd, node, &req)
+			return c.out.show(body, report.print)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Route, "route", "", `route to show if a rule counts each route separately, such as "GET /v1/users"`)
-	req.bindClient(f, &attributes)
-	server.bind(f)
-	admin.bindAddress(f, c.env)
-	c.addAllUsage(cmd, &req, &attributes, &server.tls, &admin)
+	req.bind(f, allTiersUsage, wholeAccountUsage)
+	f.BoolVar(&req.Secret, "secret", false, secretUsage)
+	c.server.bind(f)
+	c.admin.bindAddress(f, c.env)
+	export.bind(f, &c.out.format)
 	settings.AcceptSpellings(f)
 	return cmd
-}
-
-func (c *command) askUsage(cmd *cobra.Command, node *apiclient.Client, req *resetRequest) error {
-	body, err := node.Post(cmd.Context(), "/v1/usage?search=true", req)
-	if err != nil {
-		return err
-	}
-	var report usageReport
-	if err := node.Decode(body, &report); err != nil {
-		return err
-	}
-	if err := brokenAddress(req.Key, req.Literal); err != nil && report.foundNoClient() {
-		return err
-	}
-	return c.out.show(node, body, &report, report.print)
 }
 
 // foundNoClient reports whether the client has no usage, and is neither blocked nor exempt.

@@ -29,100 +29,88 @@ var (
 // previousUsageFlags are the flags that work with --previous, besides the shared ones.
 var previousUsageFlags = []string{"previous", "rule", "partial", "file", "account", "secret"}
 
-// addAllUsage adds --all, --previous and their flags to the command usage. The other arguments have the values of its
-// other flags.
-func (c *command) addAllUsage(cmd *cobra.Command, req *resetRequest, attributes *[]string, secured *tlsFlags, admin *adminFlags) {
-	var all bool
-	var file string
-	var filter status.CounterFilter
-	f := cmd.Flags()
-	f.BoolVar(&all, "all", false, "list every counter of the cluster, in place of KEY")
-	f.BoolVar(&filter.Previous, "previous", false, "show the totals of the previous day, week, month or year")
-	f.StringVar(&filter.Rule, "rule", "", "with --all or --previous: only this rule")
-	f.Var((*percentage)(&filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
-	f.BoolVar(&filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
-	f.BoolVar(&filter.Partial, "partial", false, "with --all or --previous: if counters may be missing, list the others and end with a line that says so")
-	f.StringVar(&file, "file", "", "with --all or --previous: write to this file, which is replaced only if the command succeeds")
-	f.Var(tableFormat{&c.out.format}, "output", "output format: text or json; with --all or --previous also csv")
+// exportFlags are --all, --previous and their flags.
+type exportFlags struct {
+	all    bool
+	file   string
+	filter status.CounterFilter
+}
+
+func (x *exportFlags) bind(f *pflag.FlagSet, output *format) {
+	f.BoolVar(&x.all, "all", false, "list every counter of the cluster, in place of KEY")
+	f.BoolVar(&x.filter.Previous, "previous", false, "show the totals of the previous day, week, month or year")
+	f.StringVar(&x.filter.Rule, "rule", "", "with --all or --previous: only this rule")
+	f.Var((*percentage)(&x.filter.Above), "above", "with --all: only counters that have used at least this share, such as 80%")
+	f.BoolVar(&x.filter.Blocked, "blocked", false, "with --all: only clients that are blocked or have nothing left")
+	f.BoolVar(&x.filter.Partial, "partial", false, "with --all or --previous: if counters may be missing, list the others and end with a line that says so")
+	f.StringVar(&x.file, "file", "", "with --all or --previous: write to this file, which is replaced only if the command succeeds")
+	f.Var(tableFormat{output}, "output", "output format: text or json; with --all or --previous also csv")
 	describeValue(f.Lookup("above"), "a percentage from 0% to 100%; write it like 80%")
 	describeValue(f.Lookup("output"), "text, json or csv")
-
-	checkKey, showOne := cmd.Args, cmd.RunE
-	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		switch {
-		case all && filter.Previous:
-			return cmp.Or(checkAllUsage(cmd.Flags(), args), checkPreviousUsage(cmd.Flags()))
-		case all:
-			return checkAllUsage(cmd.Flags(), args)
-		case filter.Previous:
-			return cmp.Or(checkPreviousUsage(cmd.Flags()), checkKey(cmd, args))
-		}
-		return cmp.Or(c.checkOneUsage(cmd.Flags()), checkKey(cmd, args))
-	}
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !all && !filter.Previous {
-			return showOne(cmd, args)
-		}
-		if err := req.complete(args, *attributes); err != nil {
-			return err
-		}
-		filter.Tier, filter.Key, filter.Account = req.Tier, req.Key, req.Attributes[limit.AccountAttribute]
-		if !all && filter.Key == "" && filter.Account == "" { // an unset variable in a script must not select everybody
-			return errors.New("KEY: is empty; give a key, or use --all")
-		}
-		admin.tls = *secured
-		list := func(to io.Writer) error { return c.listUsage(cmd.Context(), admin, filter, to) }
-		if file == "" {
-			return list(c.out.w)
-		}
-		if _, err := wholefile.Write(file, list); err != nil {
-			return fmt.Errorf("%s was not written: %w", file, err)
-		}
-		return nil
-	}
 }
 
-func checkAllUsage(flags *pflag.FlagSet, args []string) (err error) {
-	if len(args) > 0 {
+// checkArgs checks the arguments and the flags of the command usage.
+func (x *exportFlags) checkArgs(cmd *cobra.Command, args []string, output format) error {
+	flags := cmd.Flags()
+	wrongForAll := checkExportFlags(flags, "all", append([]string{"previous"}, onlyAllUsageFlags...))
+	wrongForPrevious := checkExportFlags(flags, "previous", previousUsageFlags)
+	wrongKey := orAccount(exactArgs(1))(cmd, args)
+	needsAll := slices.IndexFunc(onlyAllUsageFlags, flags.Changed)
+	switch {
+	case x.all && len(args) > 0:
 		return errors.New("--all lists all clients; remove it, or remove KEY" + hintForBool(flags, args))
-	}
-	flags.Visit(func(f *pflag.Flag) {
-		switch {
-		case f.Name == "server" || f.Name == "token-file":
-			err = fmt.Errorf("--%s: --all asks the admin port; use --admin and --admin-token-file", f.Name)
-		case f.Name != "previous" && !slices.Contains(onlyAllUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
-			err = fmt.Errorf("--%s: cannot be used with --all", f.Name)
-		}
-	})
-	return err
-}
-
-func checkPreviousUsage(flags *pflag.FlagSet) (err error) {
-	flags.Visit(func(f *pflag.Flag) {
-		switch {
-		case f.Name == "server" || f.Name == "token-file":
-			err = fmt.Errorf("--%s: --previous asks the admin port; use --admin and --admin-token-file", f.Name)
-		case !slices.Contains(previousUsageFlags, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
-			err = fmt.Errorf("--%s: cannot be used with --previous", f.Name)
-		}
-	})
-	return err
-}
-
-func (c *command) checkOneUsage(flags *pflag.FlagSet) error {
-	if i := slices.IndexFunc(onlyAllUsageFlags, flags.Changed); i >= 0 {
-		return fmt.Errorf("--%s: needs --all", onlyAllUsageFlags[i])
-	}
-	if c.out.format == csvFormat {
+	case x.all && x.filter.Previous:
+		return cmp.Or(wrongForAll, wrongForPrevious)
+	case x.all:
+		return wrongForAll
+	case x.filter.Previous:
+		return cmp.Or(wrongForPrevious, wrongKey)
+	case needsAll >= 0:
+		return fmt.Errorf("--%s: needs --all", onlyAllUsageFlags[needsAll])
+	case output == csvFormat:
 		return errors.New("--output: csv needs --all or --previous")
+	}
+	return wrongKey
+}
+
+// checkExportFlags refuses the flags that do not work with --all or --previous, whose own flags are given.
+func checkExportFlags(flags *pflag.FlagSet, export string, own []string) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		switch {
+		case f.Name == "server" || f.Name == "token-file":
+			err = fmt.Errorf("--%s: --%s asks the admin port; use --admin and --admin-token-file", f.Name, export)
+		case !slices.Contains(own, f.Name) && !slices.Contains(sharedUsageFlags, f.Name):
+			err = fmt.Errorf("--%s: cannot be used with --%s", f.Name, export)
+		}
+	})
+	return err
+}
+
+// exportUsage is the command usage with --all or --previous.
+func (c *command) exportUsage(ctx context.Context, args []string, req *clientRequest, x *exportFlags) error {
+	if err := req.complete(args); err != nil {
+		return err
+	}
+	filter := x.filter
+	filter.Tier, filter.Key, filter.Account = req.Tier, req.key, req.Attributes[limit.AccountAttribute]
+	if !x.all && filter.Key == "" && filter.Account == "" { // an unset variable in a script must not select everybody
+		return errors.New("KEY: is empty; give a key, or use --all")
+	}
+	c.admin.tls = c.server.tls
+	list := func(to io.Writer) error { return c.listUsage(ctx, filter, to) }
+	if x.file == "" {
+		return list(c.out.w)
+	}
+	if _, err := wholefile.Write(x.file, list); err != nil {
+		return fmt.Errorf("%s was not written: %w", x.file, err)
 	}
 	return nil
 }
 
 // listUsage writes the counters as they arrive.
-func (c *command) listUsage(ctx context.Context, admin *adminFlags, filter status.CounterFilter, to io.Writer) error {
+func (c *command) listUsage(ctx context.Context, filter status.CounterFilter, to io.Writer) error {
 	const progressSteps = 1000
-	node, err := admin.client()
+	node, err := c.admin.client()
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func TestMembers(t *testing.T) {
 	if got := get200(t, h, "/v1/members"); got != `{"members":[]}` {
 		t.Error(got)
 	}
-	members := []Member{{ID: "n1", State: "serving", Addr: "10.0.0.1:7700", Peer: "10.0.0.1:7702", Gossip: "10.0.0.1:7703", Owner: true, Boot: "18a", RulesVersion: 7, RulesDigest: "9f", Version: "v2.0.0", RulesFile: "4c", Secrets: SecretIDs{"9f3a1c20"}}, {ID: "n2"}}
+	members := []Member{{ID: "n1", State: "serving", Addr: "10.0.0.1:7700", Peer: "10.0.0.1:7702", Gossip: "10.0.0.1:7703", Owner: true, Boot: "18a", RulesVersion: 7, RulesDigest: "9f", Version: "v2.0.0", RulesFile: "4c", Secrets: []string{"9f3a1c20"}}, {ID: "n2"}}
 	const want = `{"members":[{"id":"n1","state":"serving","addr":"10.0.0.1:7700","peer":"10.0.0.1:7702","gossip":"10.0.0.1:7703","owner":true,"boot":"18a","rules_version":7,"rules_digest":"9f","version":"v2.0.0","rules_file":"4c","secrets":["9f3a1c20"]},` +
 		`{"id":"n2","state":"","addr":"","peer":"","gossip":"","owner":false,"boot":"","rules_version":0,"rules_digest":"","version":"","rules_file":"","secrets":[]}]}`
 	if got := encoded(t, map[string][]Member{"members": members}); got != want {

@@ -23,7 +23,7 @@ type ExplainedDescriptor struct {
 
 // ExplainDescriptors says which limits of a set apply to one of Envoy's calls. The error is a *[limit.InputError].
 func ExplainDescriptors(set *rules.Set, domainName string, texts []string) (all ExplainedDescriptors, err error) {
-	req, err := ParseDescriptors(domainName, texts)
+	req, err := descriptor.ParseRequest(domainName, texts)
 	if err != nil {
 		return all, &limit.InputError{Field: "descriptors", Problem: err.Error()}
 	}
@@ -49,19 +49,6 @@ func ExplainDescriptors(set *rules.Set, domainName string, texts []string) (all 
 		all.Descriptors = append(all.Descriptors, x)
 	}
 	return all, nil
-}
-
-// ParseDescriptors returns the call with descriptors that are written like plan=free,user=ann.
-func ParseDescriptors(domain string, texts []string) (*descriptor.Request, error) {
-	req := &descriptor.Request{Domain: domain}
-	for _, text := range texts {
-		d, err := descriptor.Parse(text)
-		if err != nil {
-			return nil, err
-		}
-		req.Descriptors = append(req.Descriptors, d)
-	}
-	return req, nil
 }
 
 func descriptorOutcome(pairs []descriptor.Pair, trail []*descriptor.Entry, s *descriptor.Status) string {

@@ -115,10 +115,11 @@ type locationResponse struct {
 	Owner     *membership.NodeID `json:"owner,omitzero"`
 	Tier      string             `json:"tier,omitzero"` // empty if the rule is the client's own
 	Exempt    bool               `json:"exempt,omitzero"`
-	Holders   []holderResponse   `json:"holders,omitzero"`
+	Holders   []Holder           `json:"holders,omitzero"`
 }
 
-type holderResponse struct {
+// A Holder is a node whose requests hold some of a counter.
+type Holder struct {
 	Node     membership.NodeID `json:"node"`
 	Holds    int64             `json:"holds"`
 	Units    int64             `json:"units"`
@@ -138,7 +139,7 @@ func locationJSON(at *location, now time.Time) []byte {
 	}
 	if at.Holding != nil {
 		for _, h := range at.Holding.Shares {
-			response.Holders = append(response.Holders, holderResponse{h.Node, h.Holds, h.Units, h.Oldest.Milliseconds()})
+			response.Holders = append(response.Holders, Holder{h.Node, h.Holds, h.Units, h.Oldest.Milliseconds()})
 		}
 	}
 	b, _ := json.Marshal(response, jsontext.AllowInvalidUTF8(true))

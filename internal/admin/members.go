@@ -3,9 +3,6 @@ package admin
 import (
 	"fmt"
 	"net/http"
-	"slices"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/membership"
@@ -30,17 +27,9 @@ type Member struct {
 	RulesFile string `json:"rules_file"`
 	// Secrets identifies the secrets of the cluster that the node accepts, the latest first. It is empty
 	// for a node that has none.
-	Secrets SecretIDs `json:"secrets"`
+	Secrets []string `json:"secrets"`
 	// Zone is the node's availability zone, rack or host. It is empty if the node has no zone.
 	Zone string `json:"zone,omitempty"`
-}
-
-// SecretIDs identifies up to four secrets; the others are empty. In JSON it is a list of those that are not.
-type SecretIDs [4]string
-
-// MarshalJSON implements json.Marshaler.
-func (s SecretIDs) MarshalJSON() ([]byte, error) {
-	return json.Marshal(slices.DeleteFunc(s[:], func(id string) bool { return id == "" }))
 }
 
 func (s *server) members(w http.ResponseWriter, _ *http.Request) error {
@@ -56,8 +45,6 @@ func memberOf(m membership.Member) Member {
 	if m.Rules.Digest != 0 {
 		digest = fmt.Sprintf("%016x", m.Rules.Digest)
 	}
-	var secrets SecretIDs
-	copy(secrets[:], m.SecretIDs())
 	return Member{
 		ID:     string(m.ID),
 		State:  m.State.String(),
@@ -72,6 +59,6 @@ func memberOf(m membership.Member) Member {
 		RulesDigest:  digest,
 		Version:      m.Version,
 		RulesFile:    m.Rules.FileText(),
-		Secrets:      secrets,
+		Secrets:      m.SecretIDs(),
 	}
 }

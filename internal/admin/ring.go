@@ -19,9 +19,9 @@ type Partition struct {
 	Seeded    bool              `json:"seeded"`  // the standby has a complete replica
 }
 
-// ringResponse is the body of GET /v1/ring. The totals show how far counters have moved: when
+// Ring is the body of GET /v1/ring. The totals show how far counters have moved: when
 // nothing is incoming or outgoing, the transfer is complete.
-type ringResponse struct {
+type Ring struct {
 	Node        string              `json:"node"`
 	Fingerprint string              `json:"fingerprint"` // equal for nodes that place all counters alike
 	Members     []membership.NodeID `json:"members"`     // the nodes in the ring, sorted
@@ -42,8 +42,8 @@ func (s *server) ring(w http.ResponseWriter, _ *http.Request) error {
 	return writeJSON(w, newRingResponse(n.Name(), n.RingFingerprint(), owners, n.Partitions()))
 }
 
-func newRingResponse(self string, fingerprint uint64, owners []membership.NodeID, partitions []node.PartitionInfo) *ringResponse {
-	ring := &ringResponse{
+func newRingResponse(self string, fingerprint uint64, owners []membership.NodeID, partitions []node.PartitionInfo) *Ring {
+	ring := &Ring{
 		Node:        self,
 		Fingerprint: fmt.Sprintf("%016x", fingerprint),
 		Members:     owners,
@@ -55,7 +55,7 @@ func newRingResponse(self string, fingerprint uint64, owners []membership.NodeID
 	return ring
 }
 
-func (r *ringResponse) add(p Partition) {
+func (r *Ring) add(p Partition) {
 	r.Partitions = append(r.Partitions, p)
 	r.Phases[p.Phase]++
 	decides := p.Phase == "holding"

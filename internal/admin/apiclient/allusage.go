@@ -2,6 +2,7 @@ package apiclient
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -14,7 +15,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
-	"github.com/ringlimit/ringlimit/internal/files/textfile"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -34,13 +34,13 @@ func (c *Client) AllUsage(ctx context.Context, filter status.CounterFilter, visi
 	defer cancel(nil)
 	silence := time.AfterFunc(streamSilence, func() { cancel(errSilent) })
 	defer silence.Stop()
-	resp, err := c.openStream(ctx, usageRequest(filter))
+	body, err := c.openStream(ctx, usageRequest(filter))
 	if err != nil {
 		return err
 	}
-	defer resp.Body.Close()
+	defer body.Close()
 
-	lines := bufio.NewScanner(&watchedReader{resp.Body, silence})
+	lines := bufio.NewScanner(&watchedReader{body, silence})
 	lines.Buffer(make([]byte, maxLineBytes), maxLineBytes)
 	for lines.Scan() {
 		var line admin.UsageLine
@@ -100,8 +100,8 @@ func filterQuery(filter status.CounterFilter) url.Values {
 }
 
 // openStream sends a request whose response may take any time. The caller closes the body.
-func (c *Client) openStream(ctx context.Context, asked Request) (*http.Response, error) {
-	req, err := c.newRequest(ctx, asked)
+func (c *Client) openStream(ctx context.Context, asked Request) (io.ReadCloser, error) {
+	req, err := c.newRequest(ctx, asked, bytes.NewReader(asked.Body))
 	if err != nil {
 		return nil, err
 	}
@@ -109,15 +109,7 @@ func (c *Client) openStream(ctx context.Context, asked Request) (*http.Response,
 	if err != nil {
 		return nil, fmt.Errorf("cannot connect to %s: %w", c.Base, connectionError(err))
 	}
-	if resp.StatusCode == http.StatusOK {
-		return resp, nil
-	}
-	defer resp.Body.Close()
-	body, err := textfile.ReadAll(resp.Body, c.Base+asked.Path, maxResponseBytes)
-	if err != nil {
-		return nil, err
-	}
-	return nil, c.refusal(resp, body)
+	return c.streamOf(resp, asked.Path)
 }
 
 // watchedReader runs a timer only while it waits for data, so that a slow consumer does not set it off.

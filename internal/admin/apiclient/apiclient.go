@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -49,42 +50,34 @@ func New(base string, cfg *tls.Config) *Client {
 // ExtendTimeout gives each request more time.
 func (c *Client) ExtendTimeout(by time.Duration) { c.http.Timeout += by }
 
-// Get returns the body of a successful GET.
-func (c *Client) Get(ctx context.Context, path string) ([]byte, error) {
-	a, err := c.Send(ctx, Request{Method: http.MethodGet, Path: path})
-	return a.Body, err
+// Get decodes the body of a successful GET into result, and also returns that body.
+func (c *Client) Get(ctx context.Context, path string, result any) ([]byte, error) {
+	return c.call(ctx, Request{Method: http.MethodGet, Path: path}, nil, result)
 }
 
-// Readiness returns the node's answer to the readiness probe that load balancers use, whether or not it is ready.
-func (c *Client) Readiness(ctx context.Context) ([]byte, error) {
-	a, err := c.Send(ctx, Request{Method: http.MethodGet, Path: readyPath})
-	return a.Body, err
+// ReadyPath is the readiness probe that load balancers use. A GET of it succeeds whether or not the node is ready.
+const ReadyPath = "/readyz?serving=joined"
+
+// Post is like Get, but sends asked as JSON.
+func (c *Client) Post(ctx context.Context, path string, asked, result any) ([]byte, error) {
+	return c.call(ctx, Request{Path: path}, asked, result)
 }
 
-const readyPath = "/readyz?serving=joined"
-
-// Post sends v as JSON, and returns the body of a successful response.
-func (c *Client) Post(ctx context.Context, path string, v any) ([]byte, error) {
-	body, err := json.Marshal(v)
-	if err != nil {
-		return nil, err
-	}
-	a, err := c.Send(ctx, Request{Method: http.MethodPost, Path: path, Body: body})
-	return a.Body, err
-}
-
-// call sends a request with asked as its JSON, and decodes the response into result. The default method is POST.
-func (c *Client) call(ctx context.Context, ask Request, asked, result any) (err error) {
+// call sends a request with asked as its JSON, unless asked is nil. It decodes the body of the response into result,
+// and returns that body. The default method is POST.
+func (c *Client) call(ctx context.Context, ask Request, asked, result any) (body []byte, err error) {
 	ask.Method = cmp.Or(ask.Method, http.MethodPost)
-	ask.Body, err = json.Marshal(asked)
-	if err != nil {
-		return err
+	if asked != nil {
+		ask.Body, err = json.Marshal(asked)
+		if err != nil {
+			return nil, err
+		}
 	}
 	response, err := c.Send(ctx, ask)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.Decode(response.Body, result)
+	return response.Body, c.Decode(response.Body, result)
 }
 
 // Request is a request to a node.
@@ -92,7 +85,6 @@ type Request struct {
 	Method, Path string
 	Body         []byte // JSON, or nil
 	IfMatch      string // the header If-Match; optional
-	IfAbsent     bool   // send If-None-Match: *
 	DryRun       bool   // only try the change of an entity; the response is an [admin.Outcome]
 	IsChange     bool   // the request changes something, although it is a POST
 	Level        int    // the [admin.Level] that has added the route
@@ -100,10 +92,9 @@ type Request struct {
 
 // Response is a successful response.
 type Response struct {
-	Status   int
-	Body     []byte
-	ETag     string // without quotes; may be empty
-	Location string // the path of the result, if it differs from the requested path
+	Status int
+	Body   []byte
+	ETag   string // without quotes; may be empty
 
 	RuleFileUntil  string   // see admin.RuleFileUntilHeader
 	PublishedLists []string // see admin.PublishedListsHeader
@@ -117,7 +108,7 @@ func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 	if ask.DryRun {
 		ask.Path = admin.DryRunPrefix + strings.TrimPrefix(ask.Path, "/v1/")
 	}
-	req, err := c.newRequest(ctx, ask)
+	req, err := c.newRequest(ctx, ask, bytes.NewReader(ask.Body))
 	if err != nil {
 		return Response{}, err
 	}
@@ -147,7 +138,6 @@ func (c *Client) Send(ctx context.Context, ask Request) (Response, error) {
 		Status:         resp.StatusCode,
 		Body:           body,
 		ETag:           strings.Trim(tag, `"`),
-		Location:       resp.Header.Get("Content-Location"),
 		RuleFileUntil:  resp.Header.Get(admin.RuleFileUntilHeader),
 		PublishedLists: publishedListsIn(resp.Header),
 		Warnings:       admin.WarningsIn(resp.Header),
@@ -186,13 +176,13 @@ func isResult(ask Request, resp *http.Response) bool {
 	case http.StatusNoContent:
 		return ask.Method == http.MethodDelete
 	case http.StatusServiceUnavailable:
-		return ask.Path == readyPath && resp.Header.Get("Content-Type") == "application/json"
+		return ask.Path == ReadyPath && resp.Header.Get("Content-Type") == "application/json"
 	}
 	return false
 }
 
-func (c *Client) newRequest(ctx context.Context, ask Request) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, ask.Method, c.Base+ask.Path, bytes.NewReader(ask.Body))
+func (c *Client) newRequest(ctx context.Context, ask Request, body io.Reader) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, ask.Method, c.Base+ask.Path, body)
 	if err != nil {
 		return nil, err
 	}
@@ -201,9 +191,6 @@ func (c *Client) newRequest(ctx context.Context, ask Request) (*http.Request, er
 	}
 	if ask.IfMatch != "" {
 		req.Header.Set("If-Match", ask.IfMatch)
-	}
-	if ask.IfAbsent {
-		req.Header.Set("If-None-Match", "*")
 	}
 	if c.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.Token)
@@ -223,11 +210,8 @@ func withoutURL(err error) error {
 type Error struct {
 	Status int
 	Detail string
-	Field  string     // the field or parameter that is wrong; may be empty
-	Errors []struct { // everything that is wrong with a body
-		Field, Detail string
-		Line, Column  int
-	}
+	Field  string             // the field or parameter that is wrong; may be empty
+	Errors []admin.FieldError // everything that is wrong with a body
 }
 
 // Error leaves out lines and columns, because the user has not seen a body that a command made. For a body
@@ -272,10 +256,29 @@ func (c *Client) refusal(resp *http.Response, body []byte) error {
 	return problem
 }
 
+// streamOf returns the body of a successful response, which the caller must close, or else the node's refusal.
+func (c *Client) streamOf(resp *http.Response, path string) (io.ReadCloser, error) {
+	if resp.StatusCode == http.StatusOK {
+		return resp.Body, nil
+	}
+	defer resp.Body.Close()
+	problem, err := textfile.ReadAll(resp.Body, c.Base+path, maxResponseBytes)
+	if err != nil {
+		return nil, err
+	}
+	return nil, c.refusal(resp, problem)
+}
+
 // Decode reads the response of a node. It ignores fields that newer nodes add.
 func (c *Client) Decode(body []byte, v any) error {
 	if err := json.Unmarshal(body, v); err != nil {
 		return fmt.Errorf("%s sent an invalid response: %w", c.Base, err)
 	}
 	return nil
+}
+
+// HasStatus reports whether a node has refused a request with this status.
+func HasStatus(err error, status int) bool {
+	refused, ok := errors.AsType[*Error](err)
+	return ok && refused.Status == status
 }

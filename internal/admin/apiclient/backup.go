@@ -23,8 +23,8 @@ func (c *Client) DownloadBackup(ctx context.Context, partial bool) (io.ReadClose
 	return c.transferBackup(ctx, http.MethodGet, path, nil)
 }
 
-// UploadBackup restores a backup, and returns the node's response, which is an [admin.RestoreReport].
-func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options admin.RestoreOptions) ([]byte, error) {
+// UploadBackup restores a backup, and returns the node's report, both decoded and as it was sent.
+func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options admin.RestoreOptions) (report admin.RestoreReport, body []byte, err error) {
 	path := admin.RestorePath
 	if options.DryRun {
 		path = admin.DryRunRestorePath
@@ -32,24 +32,25 @@ func (c *Client) UploadBackup(ctx context.Context, backup io.Reader, options adm
 	if options.Rules != "" {
 		path += "?rules=" + options.Rules
 	}
-	body, err := c.transferBackup(ctx, http.MethodPost, path, backup)
+	stream, err := c.transferBackup(ctx, http.MethodPost, path, backup)
 	if err != nil {
-		return nil, err
+		return report, nil, err
 	}
-	defer body.Close()
-	return textfile.ReadAll(body, c.Base+path, maxResponseBytes)
+	defer stream.Close()
+	body, err = textfile.ReadAll(stream, c.Base+path, maxResponseBytes)
+	if err == nil {
+		err = c.Decode(body, &report)
+	}
+	return report, body, err
 }
 
 // transferBackup sends a request without holding either body in memory, and returns the body of a successful response.
 func (c *Client) transferBackup(ctx context.Context, method, path string, backup io.Reader) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, backup)
+	req, err := c.newRequest(ctx, Request{Method: method, Path: path}, backup)
 	if err != nil {
 		return nil, err
 	}
 	req.Close = true
-	if c.Token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.Token)
-	}
 	if backup != nil {
 		req.Header.Set("Content-Type", admin.BackupType)
 		req.Header.Set("Expect", "100-continue") // so that a refusal is not lost in a broken connection
@@ -60,13 +61,5 @@ func (c *Client) transferBackup(ctx context.Context, method, path string, backup
 	if err != nil {
 		return nil, fmt.Errorf("no answer from %s: %w", c.Base, connectionError(err))
 	}
-	if resp.StatusCode == http.StatusOK {
-		return resp.Body, nil
-	}
-	defer resp.Body.Close()
-	problem, err := textfile.ReadAll(resp.Body, c.Base+path, maxResponseBytes)
-	if err != nil {
-		return nil, err
-	}
-	return nil, c.refusal(resp, problem)
+	return c.streamOf(resp, path)
 }

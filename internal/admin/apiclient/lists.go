@@ -2,20 +2,15 @@ package apiclient
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
-
-// IsNotFound reports whether a node has answered with status 404.
-func IsNotFound(err error) bool {
-	refused, ok := errors.AsType[*Error](err)
-	return ok && refused.Status == http.StatusNotFound
-}
 
 // List returns the entries of blocked or exempt.
 func (c *Client) List(ctx context.Context, kind rules.EntityKind) ([]rules.ListEntry, error) {
@@ -28,12 +23,8 @@ func (c *Client) BlockedFor(ctx context.Context, reason string) ([]rules.ListEnt
 }
 
 func (c *Client) list(ctx context.Context, kind rules.EntityKind, query string) ([]rules.ListEntry, error) {
-	body, err := c.Get(ctx, "/v1/"+string(kind)+query)
-	if err != nil {
-		return nil, err
-	}
 	var lists map[rules.EntityKind][]rules.ListEntry
-	err = c.Decode(body, &lists)
+	_, err := c.Get(ctx, "/v1/"+string(kind)+query, &lists)
 	return lists[kind], err
 }
 
@@ -46,4 +37,30 @@ func publishedListsIn(h http.Header) (names []string) {
 		}
 	}
 	return names
+}
+
+// blockChangeTime is the extra time that a node gets to write a long list.
+const blockChangeTime = time.Minute
+
+// ChangeBlocks blocks or unblocks many addresses in one change.
+func (c *Client) ChangeBlocks(ctx context.Context, change rules.BlockChange) (changed admin.ChangedBlocks, err error) {
+	c.ExtendTimeout(blockChangeTime)
+	_, err = c.call(ctx, Request{Method: http.MethodPatch, Path: "/v1/blocked"}, change, &changed)
+	return changed, err
+}
+
+// Unban ends the ban of one entry of blocked.
+func (c *Client) Unban(ctx context.Context, asked admin.UnbanRequest) (result admin.Unbanned, err error) {
+	if asked.Visitor {
+		c.ExtendTimeout(blockChangeTime) // the node may search the cluster for the visitor
+	}
+	_, err = c.call(ctx, Request{Path: admin.UnbanPath, IsChange: true, Level: 1}, asked, &result)
+	return result, err
+}
+
+// OwnBans returns the active bans of an entry of blocked. It returns none if the request fails.
+func (c *Client) OwnBans(ctx context.Context, entry rules.ListEntry) []admin.Ban {
+	var preview admin.BanPreview
+	_, _ = c.call(ctx, Request{Path: admin.BanPreviewPath}, admin.BanRequest{Action: admin.UnblockAction, Entry: entry.Name()}, &preview)
+	return slices.DeleteFunc(preview.Bans, func(ban admin.Ban) bool { return ban.Entry != entry.Name() })
 }

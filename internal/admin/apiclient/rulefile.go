@@ -30,7 +30,8 @@ func (c *Client) Diff(ctx context.Context, file *rules.Set) ([]diff.Change, erro
 func (c *Client) sendFile(ctx context.Context, ask Request, file *rules.Set, result any) error {
 	c.ExtendTimeout(ruleFileTime)
 	ask.Level = 1
-	return c.call(ctx, ask, fileJSONOf(file), result)
+	_, err := c.call(ctx, ask, fileJSONOf(file), result)
+	return err
 }
 
 // fileJSON is a rule file in the form of GET /v1/limits.

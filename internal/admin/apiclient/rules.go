@@ -11,12 +11,8 @@ import (
 // Rules returns all rules that the node uses, for a command that replays logs against them. It accepts a client whose
 // tier does not exist, but not rules that this version cannot read.
 func (c *Client) Rules(ctx context.Context) (*rules.Set, error) {
-	body, err := c.Get(ctx, "/v1/limits")
-	if err != nil {
-		return nil, err
-	}
 	var all fileJSON
-	if err := c.Decode(body, &all); err != nil {
+	if _, err := c.Get(ctx, "/v1/limits", &all); err != nil {
 		return nil, err
 	}
 	bodies := all.bodies()

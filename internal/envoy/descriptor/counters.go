@@ -25,6 +25,19 @@ func Parse(text string) (Descriptor, error) {
 	return d, nil
 }
 
+// ParseRequest returns the call with descriptors that are written like plan=free,user=ann.
+func ParseRequest(domain string, texts []string) (*Request, error) {
+	req := &Request{Domain: domain}
+	for _, text := range texts {
+		d, err := Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		req.Descriptors = append(req.Descriptors, d)
+	}
+	return req, nil
+}
+
 // Counters returns the counters that a descriptor can use, as charges without a mode or cost. There
 // is none if no limit applies. A monthly limit has two, because the server decides whether it follows
 // the calendar; see [Request.CalendarMonth].
