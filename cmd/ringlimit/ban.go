@@ -15,6 +15,7 @@ import (
 
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -151,11 +152,11 @@ func otherSources(bans []adminapi.Ban) (sources []string) {
 	for _, ban := range bans {
 		end := endOf(rules.ListEntry{Until: ban.Until}, adminapi.Forever)
 		switch {
-		case ban.Source == adminapi.RuleFileBan:
+		case ban.Source == lists.RuleFileBan:
 			sources = append(sources, ruleFileUntil(end))
-		case ban.Source == adminapi.ListBan && ban.Until.IsZero():
+		case ban.Source == lists.ListBan && ban.Until.IsZero():
 			sources = append(sources, fmt.Sprintf("the published list %q", ban.Reason))
-		case ban.Source == adminapi.ListBan:
+		case ban.Source == lists.ListBan:
 			sources = append(sources, fmt.Sprintf("the published list %q until %s", ban.Reason, end))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -63,8 +64,8 @@ func entriesWithReason(ctx context.Context, node *apiclient.Client, reason strin
 		}
 		for _, ban := range bansOf(ctx, node, e) { // the entry shows only the reason of its longest ban
 			switch {
-			case ban.Source == adminapi.RuleFileBan || !hasReason(ban, reason):
-			case isKey || ban.Source == adminapi.ManualBan && isOneVisitor(e.IP):
+			case ban.Source == lists.RuleFileBan || !hasReason(ban, reason):
+			case isKey || ban.Source == lists.ManualBan && isOneVisitor(e.IP):
 				entries = append(entries, e)
 			case refusal != nil:
 				return nil, refusal
@@ -80,7 +81,7 @@ func bansOf(ctx context.Context, node *apiclient.Client, stored rules.ListEntry)
 	if len(bans) > 0 || stored.Expired(time.Now()) {
 		return bans
 	}
-	return []adminapi.Ban{{Source: adminapi.ManualBan, Reason: stored.Reason, Until: stored.Until}}
+	return []adminapi.Ban{{Source: lists.ManualBan, Reason: stored.Reason, Until: stored.Until}}
 }
 
 func hasReason(ban adminapi.Ban, reason string) bool {
@@ -98,7 +99,7 @@ func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntr
 		return ban, false, err
 	}
 	bans := bansOf(ctx, node, stored)
-	i := slices.IndexFunc(bans, func(ban adminapi.Ban) bool { return ban.Source == adminapi.ManualBan })
+	i := slices.IndexFunc(bans, func(ban adminapi.Ban) bool { return ban.Source == lists.ManualBan })
 	if i < 0 {
 		return ban, false, nil
 	}
@@ -165,7 +166,7 @@ func unbanEach(ctx context.Context, node *apiclient.Client, entries []rules.List
 		if unbanned.Ended {
 			result.Removed++
 		}
-		if len(unbanned.Bans) > 0 && !adminapi.HasSource(unbanned.Bans, adminapi.ManualBan) {
+		if len(unbanned.Bans) > 0 && !adminapi.HasSource(unbanned.Bans, lists.ManualBan) {
 			result.StillBlocked++
 		}
 	}

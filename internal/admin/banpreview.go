@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/consequence"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
@@ -117,7 +118,7 @@ func (p *banPreview) subject() string {
 }
 
 // split returns the entry's own bans from one source, and all other bans.
-func (p *banPreview) split(source string) (own, others []Ban) {
+func (p *banPreview) split(source lists.BanSource) (own, others []Ban) {
 	for _, ban := range p.Bans {
 		if ban.Source == source && ban.Entry == p.entry.Name() {
 			own = append(own, ban)
@@ -131,7 +132,7 @@ func (p *banPreview) split(source string) (own, others []Ban) {
 func (p *banPreview) describeBlock() {
 	p.Possible = true
 	p.say("All requests from %s will be denied until %s.", p.subject(), endOr(p.entry.Until, "it is unbanned"))
-	replaced, others := p.split(ManualBan)
+	replaced, others := p.split(lists.ManualBan)
 	p.describeOthers(replaced, "This replaces %s.")
 	p.describeOthers(others, "Requests are also denied by %s.")
 
@@ -146,11 +147,11 @@ func (p *banPreview) describeBlock() {
 
 func (p *banPreview) describeUnblock() {
 	p.Possible = true
-	ended, others := p.split(ManualBan)
+	ended, others := p.split(lists.ManualBan)
 	if len(ended) > 0 {
 		p.describeOthers(ended, "This ends %s.")
 	} else {
-		ended, others = p.split(RuleFileBan)
+		ended, others = p.split(lists.RuleFileBan)
 		p.describeOthers(ended, "This lifts %s. Also remove it from the file, or editing it there restores it.")
 	}
 	p.describeOthers(others, "Requests will still be denied by %s.")
@@ -164,9 +165,9 @@ func (p *banPreview) describeOthers(bans []Ban, sentence string) {
 	for _, ban := range bans {
 		text := "the manual ban"
 		switch ban.Source {
-		case ListBan:
+		case lists.ListBan:
 			text = fmt.Sprintf("the ban from the published list %q", ban.Reason)
-		case RuleFileBan:
+		case lists.RuleFileBan:
 			text = "the ban from the rule file"
 		}
 		if ban.Entry != p.entry.Name() {

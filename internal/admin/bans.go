@@ -4,25 +4,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// The sources of a [Ban].
-const (
-	ManualBan   = "manual"
-	ListBan     = "list"
-	RuleFileBan = "rule_file"
-)
-
 // A Ban is one source's reason to deny the requests that match an entry of blocked.
 type Ban struct {
-	Entry  string    `json:"entry"` // such as "ip=192.0.2.0/24"
-	Source string    `json:"source"`
-	Reason string    `json:"reason,omitempty"` // of a ListBan, it is the name of the list
-	Until  time.Time `json:"until,omitzero"`
+	Entry  string          `json:"entry"` // such as "ip=192.0.2.0/24"
+	Source lists.BanSource `json:"source"`
+	Reason string          `json:"reason,omitempty"` // of a ListBan, it is the name of the list
+	Until  time.Time       `json:"until,omitzero"`
 }
 
 func blockedName(entry string) rules.EntityName {
@@ -32,31 +26,31 @@ func blockedName(entry string) rules.EntityName {
 // bansOf returns the active bans of an entry. An entry of exempt has its sources in the same form.
 func bansOf(n *node.Node, name rules.EntityName) (bans []Ban) {
 	for _, ban := range n.Bans(name) {
-		bans = append(bans, Ban{Entry: name.Name, Source: string(ban.Source), Reason: ban.Reason, Until: ban.Until})
+		bans = append(bans, Ban{Entry: name.Name, Source: ban.Source, Reason: ban.Reason, Until: ban.Until})
 	}
 	return bans
 }
 
-// HasSource reports whether any of the bans comes from a source, such as [ManualBan].
-func HasSource(bans []Ban, source string) bool {
+// HasSource reports whether any of the bans comes from a source.
+func HasSource(bans []Ban, source lists.BanSource) bool {
 	return slices.ContainsFunc(bans, func(ban Ban) bool { return ban.Source == source })
 }
 
 // OtherSources sums up the bans of one entry that were not made by hand. ruleFileUntil is empty, or a value of
-// [RuleFileUntilHeader]. lists has the names of published lists.
-func OtherSources(bans []Ban) (ruleFileUntil string, lists []string) {
+// [RuleFileUntilHeader]. published has the names of published lists.
+func OtherSources(bans []Ban) (ruleFileUntil string, published []string) {
 	for _, ban := range bans {
 		switch {
-		case ban.Source == ListBan:
-			lists = append(lists, ban.Reason)
-		case ban.Source != RuleFileBan:
+		case ban.Source == lists.ListBan:
+			published = append(published, ban.Reason)
+		case ban.Source != lists.RuleFileBan:
 		case ban.Until.IsZero():
 			ruleFileUntil = Forever
 		default:
 			ruleFileUntil = ban.Until.Format(time.RFC3339)
 		}
 	}
-	return ruleFileUntil, lists
+	return ruleFileUntil, published
 }
 
 // bansAround returns the active bans of an entry, and those of the wider entries that cover it. key is the entry's

@@ -19,22 +19,14 @@ const metricsPath = "/metrics"
 
 // guard decides who may make a request. The server asks it before any handler runs.
 type guard struct {
-	tokens  func() []access.AdminToken
-	names   []string // of certificates that are as good as a token with the role full
-	private bool     // reading requires a token too
-	open    bool     // not even writing does
-	origin  *http.CrossOriginProtection
+	cfg    *Config
+	open   bool // not even writing requires a token
+	origin *http.CrossOriginProtection
 }
 
 func newGuard(cfg *Config) *guard {
-	hasTokens := cfg.Token != nil || cfg.NamedTokens != nil
-	return &guard{
-		tokens:  cfg.allTokens,
-		names:   cfg.Names,
-		private: cfg.Private,
-		open:    !hasTokens && len(cfg.Names) == 0 && !cfg.Private,
-		origin:  http.NewCrossOriginProtection(),
-	}
+	isGuarded := cfg.Token != nil || cfg.NamedTokens != nil || len(cfg.Names) > 0 || cfg.Private
+	return &guard{cfg: cfg, open: !isGuarded, origin: http.NewCrossOriginProtection()}
 }
 
 // allTokens returns the tokens that the server accepts now.
@@ -88,7 +80,7 @@ func (g *guard) identify(r *http.Request) caller {
 	if shown == "" {
 		return c
 	}
-	tokens := g.tokens()
+	tokens := g.cfg.allTokens()
 	token, ok := findToken(tokens, shown)
 	c.role = token.Role
 	if !ok {
@@ -101,13 +93,13 @@ func (g *guard) identify(r *http.Request) caller {
 
 // authorize returns why the caller must not make a request that needs the permission p, or nil.
 func (g *guard) authorize(r *http.Request, c caller, p permission) error {
-	isLocal := !g.private && isFromThisMachine(r)
+	isLocal := !g.cfg.Private && isFromThisMachine(r)
 	mayRead := isLocal && (r.URL.Path == metricsPath || !isForwarded(r) && (g.open || !isFromBrowser(r)))
 	hasCredentials := c.role != "" && (!c.session || p.dashboard)
 	switch {
 	case g.isCrossSite(r, c, p):
 		return front.NewProblem(http.StatusForbidden, "Origin", "Origin: cross-site requests may not make changes or read data")
-	case g.private && r.URL.Path == metricsPath, mayRead && p.local:
+	case g.cfg.Private && r.URL.Path == metricsPath, mayRead && p.local:
 		return nil
 	case hasCredentials && p.fullToken && c.tokenRole != access.RoleFull:
 		return forbidden(c, access.RoleFull)
@@ -119,7 +111,7 @@ func (g *guard) authorize(r *http.Request, c caller, p permission) error {
 		return forbidden(c, p.role)
 	case g.shutsOut(r) && r.URL.Path != metricsPath:
 		return refuseForwarded()
-	case isLocal, g.private, !g.open && hasToken(r):
+	case isLocal, g.cfg.Private, !g.open && hasToken(r):
 		return unauthorized(r)
 	case localhost.FromSidecar(r):
 		return front.NewProblem(http.StatusForbidden, "", localhost.SidecarAdvice)
@@ -189,7 +181,7 @@ func (g *guard) certifiedName(r *http.Request) string {
 		return ""
 	}
 	for _, has := range r.TLS.VerifiedChains[0][0].DNSNames {
-		if slices.ContainsFunc(g.names, func(name string) bool { return strings.EqualFold(name, has) }) {
+		if slices.ContainsFunc(g.cfg.Names, func(name string) bool { return strings.EqualFold(name, has) }) {
 			return has
 		}
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"net/http"
+	"sort"
 
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -20,24 +21,11 @@ func (s *server) listRaises(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	all := everyoneFirst(n.Raises())
+	all := n.Raises()
+	sort.SliceStable(all, func(i, j int) bool { return all[i].Everyone && !all[j].Everyone }) // max leaves those out last
 	most, err := maxParameter(r, len(all))
 	if err != nil {
 		return err
 	}
 	return writePrivate(w, RaiseList{Raises: all[:min(len(all), most)], Total: len(all)})
-}
-
-// everyoneFirst moves the raises for everyone to the front, so that the parameter max leaves them out last.
-func everyoneFirst(raises []status.Raise) []status.Raise {
-	forEveryone := make([]status.Raise, 0, len(raises))
-	var others []status.Raise
-	for _, r := range raises {
-		if r.Everyone {
-			forEveryone = append(forEveryone, r)
-		} else {
-			others = append(others, r)
-		}
-	}
-	return append(forEveryone, others...)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -94,7 +95,9 @@ func (u *unbanning) authorize(name rules.EntityName) (live.Precondition, error) 
 }
 
 func (u *unbanning) hasOtherReason(name rules.EntityName) bool {
-	isOther := func(ban Ban) bool { return ban.Source == ManualBan && ban.Reason != strings.TrimSpace(u.asked.Reason) }
+	isOther := func(ban Ban) bool {
+		return ban.Source == lists.ManualBan && ban.Reason != strings.TrimSpace(u.asked.Reason)
+	}
 	return u.asked.Reason != "" && slices.ContainsFunc(bansOf(u.n, name), isOther)
 }
 
@@ -113,7 +116,7 @@ func (u *unbanning) delete(name rules.EntityName, p live.Precondition) (ended bo
 func (u *unbanning) liftRuleFile(name rules.EntityName, p live.Precondition) (ended bool, err error) {
 	entry, _ := u.n.Entity(name) // first, so that a later change fails the condition
 	bans := bansOf(u.n, name)
-	if !HasSource(bans, RuleFileBan) || HasSource(bans, ManualBan) {
+	if !HasSource(bans, lists.RuleFileBan) || HasSource(bans, lists.ManualBan) {
 		return false, nil
 	}
 	p.IfMatch = entry.ETag

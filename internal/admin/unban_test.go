@@ -13,7 +13,7 @@ import (
 )
 
 func sourcesOf(bans []Ban) string {
-	return strings.Join(each.Map(bans, func(ban Ban) string { return ban.Source }), " ")
+	return strings.Join(each.Map(bans, func(ban Ban) string { return string(ban.Source) }), " ")
 }
 
 func TestUnbanningEndsOnlyTheBansThatWereAskedFor(t *testing.T) {
