@@ -4,7 +4,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/envoy"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
@@ -34,12 +33,8 @@ func isOwnProgram(path string) bool {
 // configuresEnvoyService reports whether the environment says where Envoy's service finds its limits, and names
 // no rules or settings file for ringlimit.
 func configuresEnvoyService(env settings.Env) bool {
-	for _, setting := range []string{"rules", "config"} {
-		if value, _ := env(settings.Variable(setting)); strings.TrimSpace(value) != "" {
-			return false
-		}
-	}
-	return envoy.HasLimitSource(env)
+	hasOwnFile := env.Get(settings.Variable("rules")) != "" || env.Get(settings.Variable("config")) != ""
+	return !hasOwnFile && envoy.HasLimitSource(env)
 }
 
 // otherProgram returns the path of the program that the entry point's first argument names, or "" if that

@@ -34,8 +34,7 @@ type variables struct {
 
 // text is the variable's value. An empty one counts as absent.
 func (v *variables) text(name, preset string) string {
-	value, _ := v.env(name)
-	return cmp.Or(strings.TrimSpace(value), preset)
+	return cmp.Or(v.env.Get(name), preset)
 }
 
 func (v *variables) expect(ok bool, name, want string) {
@@ -163,10 +162,9 @@ func (v *variables) serverTLS(s *settings.Settings) {
 // HasLimitSource reports whether the environment says where Envoy's service finds its limits. Without such a variable
 // that service limits nothing.
 func HasLimitSource(env settings.Env) bool {
-	v := &variables{env: env}
-	isSet := func(name string) bool { return v.text(name, "") != "" }
+	isSet := func(name string) bool { return env.Get(name) != "" }
 	return slices.ContainsFunc([]string{"RUNTIME_ROOT", "RUNTIME_SUBDIRECTORY", "RUNTIME_APPDIRECTORY", "RUNTIME_WATCH_ROOT"}, isSet) ||
-		strings.EqualFold(v.text("CONFIG_TYPE", ""), "GRPC_XDS_SOTW")
+		strings.EqualFold(env.Get("CONFIG_TYPE"), "GRPC_XDS_SOTW")
 }
 
 // mode reads the variables that correspond to none of ringlimit's settings.

@@ -91,8 +91,8 @@ func (p *Parts) AddGRPC(port GRPCPort) (*grpcfront.Server, *envoyfront.Service) 
 	api.Inspect = s.mistakes.inspect(speaksGRPC)
 	api.Number = ring.Number(membership.NodeID(s.Name()))
 	api.HealthNames = []string{envoyfront.HealthName}
-	s.grpc = grpcService{l: listen.LogErrors(s.listeners.GRPC, s.log), Server: grpcfront.New(api)}
-	p.add(s.grpc, port.AfterStart)
+	s.grpc = grpcfront.New(api)
+	p.add(frontService{s.grpc, listen.LogErrors(s.listeners.GRPC, s.log)}, port.AfterStart)
 
 	envoy := port.Envoy
 	envoy.Deadline = s.settings.EnvoyDeadline
@@ -107,7 +107,7 @@ func (p *Parts) AddGRPC(port GRPCPort) (*grpcfront.Server, *envoyfront.Service) 
 		envoy.Stats.Loaded(nil)
 		file.OnLoad = envoy.Stats.Loaded
 	}
-	return s.grpc.Server, service
+	return s.grpc, service
 }
 
 // AdminHandler returns the admin API.
@@ -133,7 +133,7 @@ func (nativeMode) Setup(p *Parts) error {
 	p.AddGRPC(GRPCPort{API: grpcfront.Config{TLS: store.TLS("h2")}, Envoy: envoyfront.Config{Checker: p.Node, Stats: counted}})
 	api := httpapi.New(httpapi.Config{
 		Checker:  p.Node,
-		Limits:   currentRules{p.Node},
+		Limits:   p.Node,
 		Access:   store.Gate,
 		Loopback: address.Loopback(s.settings.HTTP),
 		Ready:    func() error { return cmp.Or(p.Node.ready(), p.Node.Withdrawn()) },

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -46,10 +47,5 @@ func (p *NodeProxy) Settle(ctx context.Context, id string, cost int64) error {
 
 // Renew implements backend.Node.
 func (p *NodeProxy) Renew(ctx context.Context, ids []string, ttl time.Duration) (unknown []string, err error) {
-	n, err := p.get()
-	if err != nil {
-		return nil, err
-	}
-	unknown, err = n.Renew(ctx, ids, ttl)
-	return unknown, translateLeft(err)
+	return onNode(p, func(n *node.Node) ([]string, error) { return n.Renew(ctx, ids, ttl) })
 }

@@ -119,6 +119,16 @@ func (p *NodeProxy) get() (*node.Node, error) {
 	return nil, front.NewProblem(http.StatusServiceUnavailable, "", "the node is joining its cluster; try again, or try another node")
 }
 
+// onNode passes a call that is never queued on to the node.
+func onNode[Result any](p *NodeProxy, call func(*node.Node) (Result, error)) (result Result, err error) {
+	n, err := p.get()
+	if err != nil {
+		return result, err
+	}
+	result, err = call(n)
+	return result, translateLeft(err)
+}
+
 // Check implements front.Checker.
 func (p *NodeProxy) Check(ctx context.Context, req limit.Request) (limit.Verdict, error) {
 	if v, ok := p.skipQueue(&req); ok {
@@ -150,22 +160,12 @@ func (p *NodeProxy) CheckAll(ctx context.Context, reqs []limit.Request, answer f
 
 // CheckDescriptors implements envoyfront.Checker. The call has already passed admitEnvoy.
 func (p *NodeProxy) CheckDescriptors(ctx context.Context, req *descriptor.Request) (descriptor.Response, error) {
-	n, err := p.get()
-	if err != nil {
-		return descriptor.Response{}, err
-	}
-	resp, err := n.CheckDescriptors(p.markIfBusy(ctx), req)
-	return resp, translateLeft(err)
+	return onNode(p, func(n *node.Node) (descriptor.Response, error) { return n.CheckDescriptors(p.markIfBusy(ctx), req) })
 }
 
 // Refund implements front.Checker.
 func (p *NodeProxy) Refund(ctx context.Context, req limit.Request) (limit.Verdict, error) {
-	n, err := p.get()
-	if err != nil {
-		return limit.Verdict{}, err
-	}
-	v, err := n.Refund(ctx, req)
-	return v, translateLeft(err)
+	return onNode(p, func(n *node.Node) (limit.Verdict, error) { return n.Refund(ctx, req) })
 }
 
 // Unidentified implements backend.Local. Until there is a node, all requests are refused
@@ -189,12 +189,7 @@ func (p *NodeProxy) CheckLists(req limit.Request) (v limit.Verdict, listed bool)
 
 // RefundCharged implements backend.Node.
 func (p *NodeProxy) RefundCharged(ctx context.Context, req limit.Request, checked limit.Verdict) (limit.Verdict, error) {
-	n, err := p.get()
-	if err != nil {
-		return limit.Verdict{}, err
-	}
-	v, err := n.RefundCharged(ctx, req, checked)
-	return v, translateLeft(err)
+	return onNode(p, func(n *node.Node) (limit.Verdict, error) { return n.RefundCharged(ctx, req, checked) })
 }
 
 // EachLimits implements backend.Node.
@@ -235,20 +230,18 @@ func (p *NodeProxy) rules() *rules.Set {
 	return p.initial()
 }
 
-// currentRules shows the node's rules, or its initial rules until it has started.
-type currentRules struct{ node *NodeProxy }
-
 // LimitsJSON implements httpapi.Limits.
-func (f currentRules) LimitsJSON() []byte { return f.source().LimitsJSON() }
+func (p *NodeProxy) LimitsJSON() []byte { return p.limits().LimitsJSON() }
 
 // TierJSON implements httpapi.Limits.
-func (f currentRules) TierJSON(tier string) ([]byte, bool) { return f.source().TierJSON(tier) }
+func (p *NodeProxy) TierJSON(tier string) ([]byte, bool) { return p.limits().TierJSON(tier) }
 
-func (f currentRules) source() httpapi.Limits {
-	if n := f.node.current.Load(); n != nil {
+// limits returns the node's rules, or its initial rules until it has started.
+func (p *NodeProxy) limits() httpapi.Limits {
+	if n := p.current.Load(); n != nil {
 		return n
 	}
-	return f.node.initial()
+	return p.initial()
 }
 
 // initialRules returns a function that returns the rules to show until the node has started. Few callers ask so early,

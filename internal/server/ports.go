@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/front/spoefront"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/fastpath"
 	"github.com/ringlimit/ringlimit/internal/transport/listen"
 )
@@ -159,42 +159,32 @@ const lastRequestsTime = 500 * time.Millisecond
 func (c *openConnections) waitClosed(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lastRequestsTime)
 	defer cancel()
-	ticker := time.NewTicker(5 * time.Millisecond)
-	defer ticker.Stop()
 	for c.count.Load() > 0 {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if timing.Sleep(ctx, 5*time.Millisecond) != nil {
 			return
 		}
 	}
 }
 
-// grpcService is the gRPC server with its listener.
-type grpcService struct {
-	*grpcfront.Server
+// frontService is the gRPC server or the agent for HAProxy, with its listener.
+type frontService struct {
+	server interface {
+		Serve(net.Listener) error
+		Stop(context.Context)
+	}
 	l net.Listener
 }
 
-func (s grpcService) serve() error             { return s.Serve(s.l) }
-func (s grpcService) stop(ctx context.Context) { s.Stop(ctx) }
+func (s frontService) serve() error             { return s.server.Serve(s.l) }
+func (s frontService) stop(ctx context.Context) { s.server.Stop(ctx) }
 
-// spoeService is the agent for HAProxy with its listener.
-type spoeService struct {
-	*spoefront.Server
-	l net.Listener
-}
-
-func (s spoeService) serve() error             { return s.Serve(s.l) }
-func (s spoeService) stop(ctx context.Context) { s.Stop(ctx) }
-
-func (s *Server) newSPOE() spoeService {
+func (s *Server) newSPOE() frontService {
 	store := s.inputs.Credentials
 	agent, _ := spoefront.New(spoefront.Config{ // the identity is valid
 		Checker: s.node, Identity: s.settings.Identity, Access: store.Gate, Ready: s.node.ready, Logger: s.log,
 		MaxRetryWait: s.settings.MaxRetryWait, Inspect: s.mistakes.inspect(speaksSPOE),
 	})
-	return spoeService{agent, listen.LogErrors(store.Secure(s.listeners.SPOE), s.log)}
+	return frontService{agent, listen.LogErrors(store.Secure(s.listeners.SPOE), s.log)}
 }
 
 // delayedService begins to serve when the node has started, or when the service is stopped.

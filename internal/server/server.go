@@ -22,6 +22,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/files/watch"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
+	"github.com/ringlimit/ringlimit/internal/front/grpcfront"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/observe/meter"
 	"github.com/ringlimit/ringlimit/internal/overload/admission"
@@ -82,7 +83,7 @@ type Server struct {
 
 	// The remaining fields are set by open.
 	listeners *Listeners
-	grpc      grpcService
+	grpc      *grpcfront.Server
 	services  []service
 }
 
@@ -258,7 +259,7 @@ func (s *Server) watchNode(ctx context.Context, node interface{ Serving() error 
 func (s *Server) updateHealth() {
 	withdrawn := s.node.Withdrawn()
 	s.grpc.SetReady(s.Ready() == nil && withdrawn == nil)
-	s.node.dismissal.update(withdrawn, s.grpc.Server)
+	s.node.dismissal.update(withdrawn, s.grpc)
 }
 
 // watchRules applies the rule file when it changes and on every reload, until ctx ends.

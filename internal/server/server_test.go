@@ -89,7 +89,7 @@ func withoutPorts(t *testing.T) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	srv.grpc = grpcService{Server: grpcfront.New(grpcfront.Config{})}
+	srv.grpc = grpcfront.New(grpcfront.Config{})
 	return srv
 }
 

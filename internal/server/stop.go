@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/node"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner/disk"
 )
@@ -85,12 +86,8 @@ const quiet = time.Second
 // waitForCallers waits for the end of the shutdown delay, by which callers have turned to other nodes. If
 // no other node serves or depends on this one, it returns as soon as no requests come any more.
 func (s *Server) waitForCallers(notice context.Context, node drainableNode) {
-	ticker := time.NewTicker(healthInterval)
-	defer ticker.Stop()
 	for replaceable(node) || s.node.sinceLastRequest() < quiet || ownsForStoppingNodes(node) {
-		select {
-		case <-ticker.C:
-		case <-notice.Done():
+		if timing.Sleep(notice, healthInterval) != nil {
 			return
 		}
 	}

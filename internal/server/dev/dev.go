@@ -14,11 +14,13 @@ import (
 
 	"github.com/ringlimit/ringlimit/examples"
 	"github.com/ringlimit/ringlimit/front/httpfront"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/server"
 	"github.com/ringlimit/ringlimit/internal/server/nodeconfig"
 	"github.com/ringlimit/ringlimit/internal/server/rulefile"
 	"github.com/ringlimit/ringlimit/internal/server/settings"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -126,20 +128,16 @@ func (c *Cluster) Run(ctx context.Context, ready func([]server.Addresses) error)
 		group.Go(func() error { return srv.Run(ctx) })
 	}
 	group.Go(func() error {
-		timeout := time.NewTimer(startTimeout)
-		defer timeout.Stop()
-		ticker := time.NewTicker(20 * time.Millisecond)
-		defer ticker.Stop()
+		deadline := time.Now().Add(startTimeout)
 		for !c.isReady() {
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-timeout.C:
+			if timing.Sleep(ctx, 20*time.Millisecond) != nil {
+				return nil //nolint:nilerr // a stop while starting is not a failure
+			}
+			if time.Now().After(deadline) {
 				return errors.New("timed out waiting for the nodes to find each other")
-			case <-ticker.C:
 			}
 		}
-		return ready(c.addresses())
+		return ready(each.Map(c.servers, (*server.Server).Addresses))
 	})
 	return group.Wait()
 }
@@ -161,11 +159,4 @@ func (c *Cluster) isReady() bool {
 		}
 	}
 	return true
-}
-
-func (c *Cluster) addresses() (all []server.Addresses) {
-	for _, srv := range c.servers {
-		all = append(all, srv.Addresses())
-	}
-	return all
 }

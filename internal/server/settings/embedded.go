@@ -16,7 +16,7 @@ func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) 
 	s.Spell = Variable
 	s.embedded = true
 	env := LookupIn(environ)
-	if file, _ := env(Variable("config")); strings.TrimSpace(file) != "" {
+	if env.Get(Variable("config")) != "" {
 		return nil, errors.New("RINGLIMIT_CONFIG: an embedded node reads no settings file; set a RINGLIMIT_ variable for each setting")
 	}
 	err = newLoader(s).fromEnvironment(env)
@@ -25,8 +25,7 @@ func (s *Settings) LoadEmbedded(environ []string) (warnings []error, err error) 
 	if s.UsesServers() && len(s.Join) > 0 {
 		return nil, errServersAndJoin
 	}
-	namespace, _ := env(NamespaceVariable)
-	s.Namespace = strings.TrimSpace(namespace)
+	s.Namespace = env.Get(NamespaceVariable)
 	s.applyDefaultZone(env)
 	s.ReadSecretVariables(env)
 	if err := errors.Join(err, serversErr, s.Validate()); err != nil {

@@ -30,8 +30,7 @@ func (s *Settings) LoadProgram(environ []string, given []Given) (warnings []erro
 			suggestion := strings.TrimPrefix(nearest(variable, known), variablePrefix)
 			return nil, fmt.Errorf("%s: unknown setting; the nearest name is %s", g.origin(), strings.ToLower(suggestion))
 		}
-		value, _ := env(variable)
-		if strings.TrimSpace(value) == "" && strings.TrimSpace(g.Value) != "" && s.given[variable] == "" {
+		if env.Get(variable) == "" && strings.TrimSpace(g.Value) != "" && s.given[variable] == "" {
 			s.given[variable] = g.origin()
 			standIns = append(standIns, variable+"="+g.Value)
 		}

@@ -27,13 +27,19 @@ func newLoader(s *Settings) *loader {
 // Env returns an environment variable, like os.LookupEnv.
 type Env func(name string) (string, bool)
 
+// Get returns the value of a variable without the spaces around it, or "" if it is not set.
+func (e Env) Get(name string) string {
+	value, _ := e(name)
+	return strings.TrimSpace(value)
+}
+
 // Load overrides s with the settings file, then the environment, then the flags on the parsed command line, and
 // validates the result. flags may be nil. If file is empty, RINGLIMIT_CONFIG may name one. The error lists everything
 // that is wrong.
 func (s *Settings) Load(flags *pflag.FlagSet, env Env, file string) error {
 	l := newLoader(s)
-	if name, _ := env(Variable("config")); file == "" && strings.TrimSpace(name) != "" {
-		file = strings.TrimSpace(name)
+	if name := env.Get(Variable("config")); file == "" && name != "" {
+		file = name
 		s.Origins["config"] = Variable("config")
 	}
 	err := errors.Join(l.fromFile(file), l.fromEnvironment(env), l.fromFlags(flags))
@@ -48,11 +54,9 @@ func (l *loader) fromEnvironment(env Env) error {
 	var problems []error
 	l.flags.VisitAll(func(f *pflag.Flag) {
 		name := Variable(f.Name)
-		value, ok := env(name)
-		if !ok || strings.TrimSpace(value) == "" {
-			return
+		if value := env.Get(name); value != "" {
+			problems = append(problems, l.set(f.Name, name, []string{value}))
 		}
-		problems = append(problems, l.set(f.Name, name, []string{value}))
 	})
 	return errors.Join(problems...)
 }

@@ -37,16 +37,12 @@ type Servers struct {
 
 // readServers reads the variables of Servers.
 func readServers(env Env) (Servers, error) {
-	read := func(name string) string {
-		value, _ := env(name)
-		return strings.TrimSpace(value)
-	}
 	s := Servers{
-		Token: read(ServersTokenVariable), TokenFile: read(ServersTokenFileVariable),
-		CA: read(ServersCAVariable), Cert: read(ServersCertVariable), Key: read(ServersKeyVariable),
+		Token: env.Get(ServersTokenVariable), TokenFile: env.Get(ServersTokenFileVariable),
+		CA: env.Get(ServersCAVariable), Cert: env.Get(ServersCertVariable), Key: env.Get(ServersKeyVariable),
 	}
 	isSeparator := func(c rune) bool { return c == ',' || unicode.IsSpace(c) }
-	for _, server := range strings.FieldsFunc(read(ServersVariable), isSeparator) {
+	for _, server := range strings.FieldsFunc(env.Get(ServersVariable), isSeparator) {
 		address, err := serverAddress(server)
 		if err != nil {
 			return s, fmt.Errorf("%s: %w", ServersVariable, err)
@@ -60,7 +56,7 @@ func readServers(env Env) (Servers, error) {
 	}
 	hasFiles := s.CA != "" || s.Cert != ""
 	s.TLS = hasFiles
-	if value := read(ServersTLSVariable); value != "" {
+	if value := env.Get(ServersTLSVariable); value != "" {
 		var err error
 		s.TLS, err = strconv.ParseBool(value)
 		if err != nil {
@@ -132,7 +128,7 @@ func (s *Settings) unusedWithServers() (warnings []error) {
 // unusedWithoutServers returns a warning for each variable that needs RINGLIMIT_SERVERS.
 func unusedWithoutServers(env Env) (warnings []error) {
 	for _, name := range serversVariables {
-		if value, _ := env(name); strings.TrimSpace(value) != "" {
+		if env.Get(name) != "" {
 			warnings = append(warnings, fmt.Errorf("%s: has no effect, because %s names no server", name, ServersVariable))
 		}
 	}

@@ -69,10 +69,7 @@ func New(env settings.Env, options Options, node string, log *slog.Logger) *Trac
 
 // newExporter returns nil if none is asked for. Exporters read the other variables themselves.
 func newExporter(env settings.Env, options Options) (sdktrace.SpanExporter, error) {
-	get := func(name string) string {
-		value, _ := env("OTEL_" + name)
-		return strings.ToLower(strings.TrimSpace(value))
-	}
+	get := func(name string) string { return strings.ToLower(env.Get("OTEL_" + name)) }
 	kind, endpoint := get("TRACES_EXPORTER"), get("EXPORTER_OTLP_TRACES_ENDPOINT")+get("EXPORTER_OTLP_ENDPOINT")
 	protocol := cmp.Or(options.Protocol, get("EXPORTER_OTLP_TRACES_PROTOCOL"), get("EXPORTER_OTLP_PROTOCOL"), "http/protobuf")
 	switch {
