@@ -41,7 +41,7 @@ func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (leas
 		c.Mode = algorithm.Peek
 		c.Cost = 1
 		peeked := make([]limit.Verdict, 1)
-		if err := v.cfg.Counters.DecideAll(ctx, []owner.Call{{Charge: c}}, peeked); err != nil {
+		if err := v.cfg.Counters.DecideAll(ctx, storedCalls([]owner.Call{{Charge: c}}), peeked); err != nil {
 			return limit.Verdict{}, nil, err
 		}
 		if counter == nil || peeked[0].Remaining < least.Remaining {

@@ -87,7 +87,7 @@ func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) stat
 	if i < 0 {
 		return status.Subject{}
 	}
-	p := lastClient(set.Domain(rows[i].envoy.domain), rows[i].envoy.pairs)
+	p := set.Domain(rows[i].envoy.domain).NarrowestClient(rows[i].envoy.pairs)
 	if p.IsAccount() {
 		return v.accountNamed(p.Value)
 	}
@@ -106,17 +106,4 @@ func (v *View) accountNamed(name string) status.Subject {
 		return status.Subject{}
 	}
 	return status.Subject{Kind: status.AccountSubject, Name: name}
-}
-
-// lastClient returns the pair that names a descriptor's client most narrowly, such as the user in an organization. A
-// key goes before an account, and both go before an address. The result is the zero Pair if the descriptor names no client.
-func lastClient(domain *descriptor.Domain, pairs []descriptor.Pair) (client descriptor.Pair) {
-	for _, p := range pairs {
-		hasKey := client.Key != "" && !client.IsAddress()
-		isWider := p.IsAddress() || p.IsAccount() && !client.IsAccount()
-		if domain.NamesClient(p) && (!isWider || !hasKey) {
-			client = p
-		}
-	}
-	return client
 }

@@ -74,23 +74,16 @@ func (v *View) searchOnce(ctx context.Context, f *findings, q *search.Query) {
 	}
 	sort.SliceStable(f.counters, func(i, j int) bool {
 		a, b := f.counters[i], f.counters[j]
-		return cmp.Or(bytes.Compare(a.Counter, b.Counter), blocksLast(&a, &b)) < 0
+		if order := bytes.Compare(a.Counter, b.Counter); order != 0 {
+			return order < 0
+		}
+		return !a.IsBlock && b.IsBlock
 	})
 	f.counters = slices.CompactFunc(f.counters, func(a, b foundCounter) bool { return bytes.Equal(a.Counter, b.Counter) })
 	if f.denials == nil {
 		f.denials = result.Denials
 		sort.SliceStable(f.denials, func(i, j int) bool { return f.denials[j].At < f.denials[i].At })
 	}
-}
-
-func blocksLast(a, b *foundCounter) int {
-	switch {
-	case a.IsBlock == b.IsBlock:
-		return 0
-	case a.IsBlock:
-		return 1
-	}
-	return -1
 }
 
 // queryFor returns the query for the counters of a client with these names, and for those of its account.

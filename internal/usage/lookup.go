@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
@@ -67,7 +66,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())
 	}
-	sort.SliceStable(client.rows, func(i, j int) bool { return dryRunsLast(client.rows[i], client.rows[j]) < 0 })
+	putDryRunsLast(client.rows)
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
 	showWideNetwork(&found, &req)

@@ -2,7 +2,6 @@ package usage
 
 import (
 	"context"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -86,7 +85,7 @@ func (v *View) peekCall(w *rules.Winner) owner.Call {
 // peekAll returns the verdict of each call, with the call's rule.
 func (v *View) peekAll(ctx context.Context, calls []owner.Call) (verdicts []limit.Verdict, err error) {
 	verdicts = make([]limit.Verdict, len(calls))
-	v.cfg.Counters.DecideEach(ctx, slices.Clone(calls), func(i int, verdict *limit.Verdict, failure error) {
+	v.cfg.Counters.DecideEach(ctx, storedCalls(calls), func(i int, verdict *limit.Verdict, failure error) {
 		if failure != nil {
 			err = failure
 			return

@@ -46,7 +46,7 @@ func (v *View) emptyBatch(ctx context.Context, batch []algorithm.Charge) error {
 		calls[i].Charge = algorithm.Charge{Counter: c.Counter, Rule: c.Rule, Mode: algorithm.Refund, Cost: limit.MaxCost}
 		v.useRegionShare(&calls[i])
 	}
-	return v.cfg.Counters.DecideAll(ctx, calls, make([]limit.Verdict, len(calls)))
+	return v.cfg.Counters.DecideAll(ctx, storedCalls(calls), make([]limit.Verdict, len(calls)))
 }
 
 // resetBatches cuts each list into batches, and keeps the order.

@@ -2,7 +2,6 @@ package usage
 
 import (
 	"fmt"
-	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
@@ -23,7 +22,7 @@ func (v *View) noteReset(author string, targets *resetTargets) {
 	}
 	var limits, customers []string
 	cleared := clearedRows(targets.active)
-	sort.SliceStable(cleared, func(i, j int) bool { return dryRunsLast(cleared[i], cleared[j]) < 0 })
+	putDryRunsLast(cleared)
 	for _, r := range cleared {
 		if len(reset.Lines) == maxResetLines {
 			reset.Lines = append(reset.Lines, "… and more")

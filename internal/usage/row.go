@@ -3,6 +3,7 @@ package usage
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
@@ -189,14 +190,8 @@ func (r *row) blockUntil(end time.Time) {
 	}
 }
 
-func dryRunsLast(a, b row) int {
-	switch {
-	case a.winner.Rule.Shadow == b.winner.Rule.Shadow:
-		return 0
-	case a.winner.Rule.Shadow:
-		return 1
-	}
-	return -1
+func putDryRunsLast(rows []row) {
+	sort.SliceStable(rows, func(i, j int) bool { return !rows[i].winner.Rule.Shadow && rows[j].winner.Rule.Shadow })
 }
 
 // onePerLimit merges the rows of a client's several names. The result shows the counter with the least left, which

@@ -28,17 +28,7 @@ func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	return stored
 }
 
-// storedCounters implements Counters with the names that the cluster stores.
-type storedCounters struct{ owners Counters }
-
-func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
-	return s.owners.DecideAll(ctx, storedCalls(calls), verdicts)
-}
-
-func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
-	s.owners.DecideEach(ctx, storedCalls(calls), answer)
-}
-
+// storedCalls is storedCharges for calls. Every call to an owner must pass through it.
 func storedCalls(calls []owner.Call) []owner.Call {
 	stored := slices.Clone(calls)
 	for i := range stored {

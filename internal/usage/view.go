@@ -78,10 +78,7 @@ type Config struct {
 type View struct{ cfg Config }
 
 // New returns a View.
-func New(cfg Config) *View {
-	cfg.Counters = storedCounters{cfg.Counters}
-	return &View{cfg: cfg}
-}
+func New(cfg Config) *View { return &View{cfg: cfg} }
 
 // checkNamer returns an error if the client is counted under a hash that cannot be computed yet.
 func (v *View) checkNamer(req *limit.Request) error {

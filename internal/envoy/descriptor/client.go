@@ -104,6 +104,19 @@ func (d *Domain) NamesClient(p Pair) bool {
 	return use == nil || use.isOpen && !use.written[p.Value]
 }
 
+// NarrowestClient returns the pair that names a descriptor's client most narrowly, such as the user in an organization. A
+// key goes before an account, and both go before an address. The result is the zero Pair if the descriptor names no client.
+func (d *Domain) NarrowestClient(pairs []Pair) (client Pair) {
+	for _, p := range pairs {
+		hasKey := client.Key != "" && !client.IsAddress()
+		isWider := p.IsAddress() || p.IsAccount() && !client.IsAccount()
+		if d.NamesClient(p) && (!isWider || !hasKey) {
+			client = p
+		}
+	}
+	return client
+}
+
 // IsBannable reports whether a ban applies to the i-th pair of a descriptor, given that the pair [Domain.NamesClient].
 // If the key does not tell that the value is a client, a limit must count that value separately. d may be nil.
 func (d *Domain) IsBannable(of *Descriptor, i int) bool {

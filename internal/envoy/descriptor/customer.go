@@ -2,9 +2,6 @@ package descriptor
 
 import "github.com/ringlimit/ringlimit/internal/algorithm"
 
-// OverrideName is the name of the rule of a limit that a request brings; see [Descriptor].Override.
-const OverrideName = overrideName
-
 // isOpen reports whether the entry has a counter for each value that a request brings.
 func (e *Entry) isOpen() bool {
 	return !e.ShareThreshold && (e.Value == "" || e.IsPattern())

@@ -74,13 +74,14 @@ type Domain struct {
 // TierPrefix, followed by a domain's name, is the Tier of that domain's rules.
 const TierPrefix = "domain:"
 
-const overrideName = "override"
+// OverrideName is the name of the rule of a limit that a request brings; see [Descriptor].Override.
+const OverrideName = "override"
 
 // NewDomain returns a domain with the given entries, which must not be modified afterwards. Entries at
 // the same level must have different pairs.
 func NewDomain(name string, entries []*Entry) *Domain {
 	tier := TierPrefix + name
-	d := &Domain{root: Entry{Entries: entries}, overridden: &algorithm.Rule{Tier: tier, Name: overrideName}}
+	d := &Domain{root: Entry{Entries: entries}, overridden: &algorithm.Rule{Tier: tier, Name: OverrideName}}
 	d.byName = sync.OnceValue(d.indexNames)
 	d.byKey = sync.OnceValue(d.indexKeys)
 	d.root.link(tier)

@@ -41,7 +41,7 @@ func (e *Entry) HashedName(h Hasher) string {
 // the domain does not have, such as that of a limit that was just removed, is hashed as a whole. d may be nil.
 // A nil Hasher hides only credentials.
 func (d *Domain) HashedRuleName(name string, h Hasher) string {
-	if name == overrideName {
+	if name == OverrideName {
 		return name
 	}
 	if d != nil && d.byName()[name] != nil {

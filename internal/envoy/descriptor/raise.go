@@ -7,11 +7,7 @@ import (
 )
 
 // CountsByValue reports whether the entry has a counter for each value that requests send, such as each API key.
-func (e *Entry) CountsByValue() bool {
-	return slices.ContainsFunc(e.trail, func(level *Entry) bool {
-		return (level.Value == "" || level.IsPattern()) && !level.ShareThreshold
-	})
-}
+func (e *Entry) CountsByValue() bool { return slices.ContainsFunc(e.trail, (*Entry).isOpen) }
 
 // raise gives a descriptor the raises of its values. It skips the values that the domain spells out, such as the name of
 // a plan, because they do not stand for one customer. It also skips hidden names, which any visitor may know.
