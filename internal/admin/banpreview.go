@@ -53,15 +53,13 @@ func (s *server) previewBan(w http.ResponseWriter, r *http.Request) error {
 	if asked.Action != BlockAction && asked.Action != UnblockAction {
 		return &limit.InputError{Field: "action", Problem: "must be block or unblock"}
 	}
-	n, err := s.node()
-	if err != nil {
-		return err
-	}
-	preview, err := previewBan(n, asked, time.Now())
-	if err != nil {
-		return s.Editor.problemOf(n, blockedName(asked.Entry), err)
-	}
-	return writePrivate(w, preview)
+	return s.answer(w, func(n *node.Node) (any, error) {
+		preview, err := previewBan(n, asked, time.Now())
+		if err != nil {
+			return nil, s.Editor.problemOf(n, blockedName(asked.Entry), err)
+		}
+		return preview, nil
+	})
 }
 
 func previewBan(n *node.Node, asked BanRequest, now time.Time) (BanPreview, error) {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/ringlimit/ringlimit/internal/node"
 )
 
 // A handler serves a route. If it returns an error, it has not begun to respond, and the error is the response.
@@ -40,6 +42,20 @@ func only(method string, serve handler) handler {
 }
 
 func isRead(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
+
+// answer responds with what ask gets from the node, which no cache may keep. Call it after reading the request, so that
+// an invalid request is refused even while there is no node.
+func (s *server) answer(w http.ResponseWriter, ask func(*node.Node) (any, error)) error {
+	n, err := s.node()
+	if err != nil {
+		return err
+	}
+	result, err := ask(n)
+	if err != nil {
+		return err
+	}
+	return writePrivate(w, result)
+}
 
 // writeJSON responds with a value. Its texts may have keys that are not valid UTF-8.
 func writeJSON(w http.ResponseWriter, value any) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -59,20 +60,12 @@ func (s *server) lookUp(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	n, err := s.node()
-	if err != nil {
-		return err
-	}
-	var found status.Lookup
-	if subject == nil {
-		found, err = s.findClient(r.Context(), n, req)
-	} else {
-		found, err = s.findCustomer(r.Context(), n, *subject, req)
-	}
-	if err != nil {
-		return err
-	}
-	return writePrivate(w, found)
+	return s.answer(w, func(n *node.Node) (any, error) {
+		if subject == nil {
+			return s.findClient(r.Context(), n, req)
+		}
+		return s.findCustomer(r.Context(), n, *subject, req)
+	})
 }
 
 func (l *lookupRequest) request() (req limit.Request, err error) {
@@ -107,13 +100,7 @@ func (s *server) resetCustomer(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	asked.ResetRequest.By = asked.By
-	n, err := s.node()
-	if err != nil {
-		return err
-	}
-	report, err := n.ResetCustomer(r.Context(), asked.ResetRequest, s.guard.identify(r).String())
-	if err != nil {
-		return err
-	}
-	return writePrivate(w, report)
+	return s.answer(w, func(n *node.Node) (any, error) {
+		return n.ResetCustomer(r.Context(), asked.ResetRequest, s.guard.identify(r).String())
+	})
 }

@@ -56,11 +56,7 @@ func (s *server) compareFile(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	n, err := s.node()
-	if err != nil {
-		return err
-	}
-	return writePrivate(w, Diff{n.Compare(file)})
+	return s.answer(w, func(n *node.Node) (any, error) { return Diff{n.Compare(file)}, nil })
 }
 
 func (s *server) applyFile(w http.ResponseWriter, r *http.Request) error {

@@ -3,6 +3,7 @@ package admin
 import (
 	"net/http"
 
+	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/status"
 )
 
@@ -11,12 +12,7 @@ const statusPath = "/v1/status"
 // status responds with a part of the cluster's status.
 func (s *server) status(part func(*status.Cluster) any) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		n, err := s.node()
-		if err != nil {
-			return err
-		}
-		c := n.Status(r.Context())
-		return writePrivate(w, part(&c))
+		return s.answer(w, func(n *node.Node) (any, error) { return part(new(n.Status(r.Context()))), nil })
 	}
 }
 

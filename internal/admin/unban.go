@@ -45,24 +45,20 @@ type unbanning struct {
 	asked UnbanRequest
 }
 
-func (s *server) unban(w http.ResponseWriter, r *http.Request) (err error) {
+func (s *server) unban(w http.ResponseWriter, r *http.Request) error {
 	const example = `{"entry":"client=alice"}; it may also have rule_file, reason and visitor`
 	u := &unbanning{server: s, w: w, r: r}
 	if err := readJSON(w, r, &u.asked, example); err != nil {
 		return err
 	}
-	u.n, err = s.node()
-	if err != nil {
-		return err
-	}
-	result, err := u.endBan(blockedName(u.asked.Entry))
-	if err == nil && u.asked.Visitor {
-		result, err = u.followVisitor(result)
-	}
-	if err != nil {
-		return err
-	}
-	return writePrivate(w, result)
+	return s.answer(w, func(n *node.Node) (any, error) {
+		u.n = n
+		result, err := u.endBan(blockedName(u.asked.Entry))
+		if err == nil && u.asked.Visitor {
+			return u.followVisitor(result)
+		}
+		return result, err
+	})
 }
 
 // endBan ends the bans of one entry that the request is about.
