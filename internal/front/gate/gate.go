@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/front/limitheaders"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	queuing "github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
@@ -28,16 +29,16 @@ type Gate struct {
 	via     Entrypoint
 	clock   backend.Clock
 
-	unidentified   [reasonCount]LogThrottle
-	addressLimited LogThrottle // limits the log lines of warnOfAddressLimit
-	undecided      LogThrottle // limits the log lines of withoutVerdict
-	overloaded     LogThrottle // limits the log lines of refuseOverloaded
-	exemptProxy    LogThrottle // limits the log lines of warnOfExemptProxy
-	possibleProxy  LogThrottle // limits the log lines of warnOfPossibleProxy
-	missingSource  LogThrottle // limits the log lines of warnOfMissingSource
-	uncounted      LogThrottle // limits the log lines of passUncounted
-	adviceLogged   sync.Once   // logs the advice of warnOfUnknownProxy
-	noAddress      sync.Once   // logs the line of warnOfUnknownAddress
+	unidentified   [reasonCount]logonce.Throttle
+	addressLimited logonce.Throttle // limits the log lines of warnOfAddressLimit
+	undecided      logonce.Throttle // limits the log lines of withoutVerdict
+	overloaded     logonce.Throttle // limits the log lines of refuseOverloaded
+	exemptProxy    logonce.Throttle // limits the log lines of warnOfExemptProxy
+	possibleProxy  logonce.Throttle // limits the log lines of warnOfPossibleProxy
+	missingSource  logonce.Throttle // limits the log lines of warnOfMissingSource
+	uncounted      logonce.Throttle // limits the log lines of passUncounted
+	adviceLogged   sync.Once        // logs the advice of warnOfUnknownProxy
+	noAddress      sync.Once        // logs the line of warnOfUnknownAddress
 
 	attributeWatches sync.Map // of *attributeWatch, by the name of the attribute
 
@@ -161,7 +162,7 @@ func (g *Gate) decide(w http.ResponseWriter, r *http.Request, path string, a *Ad
 	if a.HoldsCharge() {
 		resetAsCharged(v, a.AllowedAt)
 	}
-	a.headers = limitheaders.SetPinned(w.Header(), v, a.AllowedAt)
+	a.headers = limitheaders.Set(w.Header(), v, a.AllowedAt)
 	if g.Headers != nil && v.Rule != nil {
 		a.headers = limitheaders.Keep(w.Header(), g.Headers)
 	}
@@ -330,10 +331,12 @@ func (g *Gate) Problem(err error) *front.Problem {
 // rate limit headers to response, and holds nothing.
 func (g *Gate) AdmitHeaders(response http.Header, r *http.Request) error {
 	var a Admission
-	return g.Admit(headersOnly{header: response}, r, r.URL.EscapedPath(), &a)
+	return g.Admit(HeadersOnly(response), r, r.URL.EscapedPath(), &a)
 }
 
-// headersOnly is a response that Admit only sets the headers of.
+// HeadersOnly returns a response of which only the headers may be used, as [Gate.Admit] does.
+func HeadersOnly(h http.Header) http.ResponseWriter { return headersOnly{header: h} }
+
 type headersOnly struct {
 	http.ResponseWriter
 	header http.Header
