@@ -1,22 +1,19 @@
 package engine
 
 import (
-	"context"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/match"
-	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner"
 )
 
 // ViewConfig makes a view of the usage see the rules and the counters that checks see.
 type ViewConfig struct {
 	Rules       func() *rules.Set // returns the rules that apply now
 	NewMatches  func() match.Matches
-	Counters    ViewCounters
+	Counters    Counters
 	Now         func() time.Time
 	Failed      func() error // returns the error that all requests get, or nil
 	Namer       *rules.Namer // nil if clients are counted by their keys
@@ -29,12 +26,6 @@ type ViewConfig struct {
 
 	// HasCallerLimits reports whether the node knows of any limit in code. It may be nil.
 	HasCallerLimits func() bool
-}
-
-// ViewCounters is the part of [Counters] that a view needs.
-type ViewCounters interface {
-	DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error
-	DecideEach(ctx context.Context, calls []owner.Call, answer func(i int, v *limit.Verdict, err error))
 }
 
 // ViewConfig returns the Engine's own parts.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -30,17 +29,7 @@ func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	return stored
 }
 
-// storedCounters implements Counters with the names that the cluster stores.
-type storedCounters struct{ owners engine.ViewCounters }
-
-func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
-	return s.owners.DecideAll(ctx, storedCalls(calls), verdicts)
-}
-
-func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
-	s.owners.DecideEach(ctx, storedCalls(calls), answer)
-}
-
+// storedCalls is storedCharges for calls. Every call to an owner must pass through it.
 func storedCalls(calls []owner.Call) []owner.Call {
 	stored := slices.Clone(calls)
 	for i := range stored {
