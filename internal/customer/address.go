@@ -70,23 +70,20 @@ func (c *Customer) OtherKeyAddress() (netip.Addr, bool) {
 }
 
 // IsAnonymous reports whether the request's key only stands for the IP address that the request came from.
-func IsAnonymous(req *limit.Request) bool {
-	if rest, found := strings.CutPrefix(req.Key, address.KeyPrefix); found {
+func IsAnonymous(req *limit.Request) bool { return standsForAddress(req.Key, req.IP, req.FullIP) }
+
+func standsForAddress(key string, ip, fullIP netip.Addr) bool {
+	if rest, found := strings.CutPrefix(key, address.KeyPrefix); found {
 		return !strings.HasPrefix(rest, address.KeyPrefix) // the middleware doubles the prefix in a program's key
 	}
-	if !address.IsPossible(req.Key) {
+	if !address.IsPossible(key) {
 		return false // avoids the cost of a parser's error
 	}
-	addr, err := netip.ParseAddr(req.Key) // from a header such as X-Real-IP
-	return err == nil && (addr == req.IP || addr == req.FullIP)
+	addr, err := netip.ParseAddr(key) // from a header such as X-Real-IP
+	return err == nil && (addr == ip || addr == fullIP)
 }
 
-// HasUnverifiedKey reports whether the request's key only stands for an unverified IP address.
-func HasUnverifiedKey(req *limit.Request) bool { return req.UnverifiedIP && IsAnonymous(req) }
-
-// AsVerified returns the request as it would be if its IP address were verified.
-func AsVerified(req *limit.Request) limit.Request {
-	verified := *req
-	verified.UnverifiedIP = false
-	return verified
+// HasUnverifiedKey reports whether the customer's key only stands for an unverified IP address.
+func (c *Customer) HasUnverifiedKey() bool {
+	return c.UnverifiedIP && standsForAddress(c.Key, c.IP, c.fullIP)
 }

@@ -23,9 +23,6 @@ type Customer struct {
 	IP                            netip.Addr
 	fullIP                        netip.Addr
 
-	// HasUnverifiedKey reports whether Key only stands for an unverified IP address.
-	HasUnverifiedKey bool
-
 	// IsResolved reports whether the rules have looked for the customer's entry.
 	IsResolved bool
 	// HasHiddenEntry reports whether they have found it under the hidden name.
@@ -44,7 +41,6 @@ func (c *Customer) Reset(req *limit.Request, namer *Namer, prefix IPv6Prefix) {
 	c.Key = req.Key
 	c.Secret, c.Claimed, c.UnverifiedIP = req.Secret, req.Claimed, req.UnverifiedIP
 	c.IP, c.fullIP = req.IP, req.FullIP
-	c.HasUnverifiedKey = HasUnverifiedKey(req)
 	c.IsResolved, c.HasHiddenEntry = false, false
 	c.Account = req.Attributes[limit.AccountAttribute]
 	c.namer, c.prefix = namer, prefix
@@ -57,7 +53,8 @@ func (c *Customer) Forget() { c.Key, c.Account = "", "" }
 // Verified returns the customer as it would be if its IP address were verified. It may then have an entry.
 func (c *Customer) Verified() Customer {
 	verified := *c
-	verified.UnverifiedIP, verified.HasUnverifiedKey, verified.IsResolved = false, false, false
+	verified.UnverifiedIP = false
+	verified.IsResolved = false
 	return verified
 }
 

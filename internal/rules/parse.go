@@ -6,7 +6,7 @@ import (
 
 // Parse parses and compiles a rule file in YAML or JSON. The argument file is the name to use in
 // messages. The error is an *[Error] that lists all problems, not just the first. A route_pattern in
-// another gateway's syntax is only a warning here, but [Set.Check] rejects it. A configuration file
+// another gateway's syntax is only a warning here, but [match.Table.Check] rejects it. A configuration file
 // for Envoy's rate limit service is parsed as by [ParseDomains].
 //
 // Parse does not check that nodes can store the rules. Use [ParseToStore] for a file that a user has written.

@@ -53,7 +53,7 @@ func Request[S Rules[S]](set S, req *limit.Request) (Explanation, error) {
 			}
 		}
 	}
-	if req.Limit == nil && customer.HasUnverifiedKey(req) {
+	if req.Limit == nil && req.UnverifiedIP && customer.IsAnonymous(req) {
 		return addUnverifiedEntry(set, req, x)
 	}
 	return x, nil
@@ -99,7 +99,8 @@ func considerListing(l *lists.Listing) Consideration {
 
 // addUnverifiedEntry adds to x the rules that a check gets from the entry of its unverified address.
 func addUnverifiedEntry[S Rules[S]](set S, req *limit.Request, x Explanation) (Explanation, error) {
-	verified := customer.AsVerified(req)
+	verified := *req
+	verified.UnverifiedIP = false
 	withEntry, err := Request(set, &verified)
 	if err != nil || withEntry.Client == "" {
 		return x, err

@@ -126,7 +126,7 @@ func (s Lists) searchList(kind schema.EntityKind, req *limit.Request, now time.T
 func (q *search) tryCustomer(l *list) {
 	c := q.customer
 	usesAddress := q.blocked || !c.UnverifiedIP
-	usesKey := c.Key != "" && (q.blocked || !c.HasUnverifiedKey)
+	usesKey := c.Key != "" && (q.blocked || !c.HasUnverifiedKey())
 	if usesAddress && (l.hosts > 0 || l.byNetwork.table != nil || l.table.rows != nil) {
 		q.tryAddresses(l)
 	}
@@ -276,7 +276,7 @@ func (q *search) matchesAccount(account string) bool {
 // findAccount returns the customer's account, or "". For a ban, an unverified address leads to its entry too.
 func (q *search) findAccount() string {
 	c := q.customer
-	if q.blocked && c.HasUnverifiedKey {
+	if q.blocked && c.UnverifiedIP {
 		verified := c.Verified()
 		c = &verified
 	}

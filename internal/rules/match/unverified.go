@@ -21,7 +21,7 @@ func (d *directory) choosesAddressEntry(c *customer.Customer) bool {
 		_, isNetwork := d.networks.parse(c.Key)
 		return isNetwork
 	}
-	return c.HasUnverifiedKey
+	return c.HasUnverifiedKey()
 }
 
 // addUnverifiedEntry adds the limits that the entry of the request's unverified address gives it, if there is such an entry.
