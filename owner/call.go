@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/zeebo/xxh3"
@@ -162,6 +163,11 @@ func (b Inbox) Answer(frame uint64, i int, r Result) {
 // ID is a counter's identity: a hash of its name. Two counters among 10⁹ share
 // one with odds of 10⁻²¹.
 type ID struct{ Hi, Lo uint64 }
+
+// Compare orders IDs.
+func (id ID) Compare(other ID) int {
+	return cmp.Or(cmp.Compare(id.Hi, other.Hi), cmp.Compare(id.Lo, other.Lo))
+}
 
 // Seed is what the nodes of a cluster hash names by. Without it a client could choose keys that
 // all fall on one node: the hash itself is public.

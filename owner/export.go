@@ -86,7 +86,7 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 		state = withHeld(rule, state, now, held)
 	}
 	mark := p.mark(s.id, now)
-	tallied := TalliesOf(t).unreported(p, now, s.id)
+	tallied := t.tallies().unreported(p, now, s.id)
 	total := t.total(p, s, now)
 	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 && !total.Exists() {
 		return Entry{}, false

@@ -17,7 +17,7 @@ func (t *Table) Detach() *Former {
 	for i := range t.partitions {
 		from, to := &t.partitions[i], &former.partitions[i]
 		from.mu.Lock()
-		TalliesOf(t).changePhase(from, None)
+		t.tallies().changePhase(from, None)
 		to.phase, from.phase = from.phase, None
 		from.memory.setPhase(None)
 		to.marks, from.marks = from.marks, nil

@@ -76,7 +76,7 @@ func (t *Table) peekGroup(now int64, calls []Call, results []Result) bool {
 		}
 		p := &t.partitions[look.Partition]
 		look.Mode = calls[i].Mode
-		if p.tallies != nil && TalliesOf(t).contests(p, now, &look) {
+		if p.tallies != nil && t.tallies().contests(p, now, &look) {
 			failGroup(results, ErrNotHolder)
 			return false
 		}

@@ -107,7 +107,7 @@ func (t *Table) importLocked(p *partition, now int64, batch []Entry, skip func(I
 		if err := t.receiveWithTotal(p, now, &batch[i]); err != nil {
 			refuse(i, err)
 		} else if batch[i].Tallied > 0 {
-			TalliesOf(t).inherit(p, now, &batch[i])
+			t.tallies().inherit(p, now, &batch[i])
 		}
 	}
 }
@@ -140,7 +140,7 @@ func (t *Table) receive(p *partition, now int64, e *Entry) error {
 	}
 	for _, report := range e.Reports {
 		if p.reports.add(&p.memory, now, e.ID, report) {
-			TalliesOf(t).confirm(p, e.ID, report.Cost)
+			t.tallies().confirm(p, e.ID, report.Cost)
 		}
 	}
 	known := held

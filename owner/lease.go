@@ -95,7 +95,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	}
 	passesWaiters := !l.region && p.claims[c.ID] != nil
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() && !passesWaiters { // under another rule, it might not fit when it is spent
-		l.right += ls.more(l, c.Rule, r, max(0, v.Remaining-TalliesOf(t).unreported(p, now, c.ID)))
+		l.right += ls.more(l, c.Rule, r, max(0, v.Remaining-t.tallies().unreported(p, now, c.ID)))
 	}
 	t.noteLoans(p, c.ID, c.Rule, now, ls.held())
 	l.setClaim(now, c.Rule, r)

@@ -51,7 +51,7 @@ func CutTallyMark(v *limit.Verdict) (marked bool) { return cutMark(v, tallyMark)
 
 // look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
 // only if it is allowed.
-func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
+func (ts tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	if c.Kind() == callkind.Correction {
 		ts.correct(p, now, c)
 		*v = limit.Verdict{}
@@ -98,7 +98,7 @@ func (ts Tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 }
 
 // showCounted answers a look for a check that the owner has counted.
-func (ts Tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict) {
+func (ts tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict) {
 	y, _ := ts.find(p, now, c.ID)
 	y = y.under(c.Rule, now)
 	left := ts.peek(p, now, c, ts.usage(p, now, c.ID, &y))
@@ -107,7 +107,7 @@ func (ts Tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict
 }
 
 // usage updates a tally, and returns the state that its counter would have with the tallied requests.
-func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) algorithm.State {
+func (ts tallies) usage(p *partition, now int64, id ID, y *tally) algorithm.State {
 	copied := ts.copied(p, now, id, y.rule)
 	if p.phase == Holding {
 		y.missing = y.reserved(now)
@@ -118,7 +118,7 @@ func (ts Tallies) usage(p *partition, now int64, id ID, y *tally) algorithm.Stat
 }
 
 // peek decides a look by the given usage, and by what is lent or held.
-func (ts Tallies) peek(p *partition, now int64, c *Call, usage algorithm.State) limit.Verdict {
+func (ts tallies) peek(p *partition, now int64, c *Call, usage algorithm.State) limit.Verdict {
 	v := c.Rule.Peek(usage, now, c.Least())
 	if p.phase == Holding || p.phase == Released { // a new owner's holds may be in the tally too
 		c.Rule.BesideHeld(&v, c.Least(), p.inUseByOthers(c))
@@ -134,7 +134,7 @@ func (ts Tallies) peek(p *partition, now int64, c *Call, usage algorithm.State) 
 }
 
 // correct changes what an earlier TallyTake has added.
-func (ts Tallies) correct(p *partition, now int64, c *Call) {
+func (ts tallies) correct(p *partition, now int64, c *Call) {
 	y, found := ts.find(p, now, c.ID)
 	if !found {
 		return

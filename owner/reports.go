@@ -30,10 +30,10 @@ func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict)
 		}
 	}
 	if !isRefund {
-		TalliesOf(t).ExpectReports(now)
+		t.ExpectReports(now)
 	}
 	if !isRefund && !repeated { // a tally that has missed a reset still waits for the reports from before the reset
-		TalliesOf(t).confirm(p, c.ID, c.Cost)
+		t.tallies().confirm(p, c.ID, c.Cost)
 	}
 	by.noteSettled(c.Hold.Serial)
 	*v = limit.Verdict{Allowed: true}

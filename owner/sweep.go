@@ -164,7 +164,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 	}
 	t.sweepBranching(p, s, now)
 	t.expirePastLoans(p, s.id, now)
-	if hasTotal || TalliesOf(t).has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
+	if hasTotal || t.tallies().has(p, now, s.id) || !t.isFresh(p, s, now) || t.keepsEnded(p, s, now) {
 		return false
 	}
 	t.drop(p, at)
@@ -195,7 +195,7 @@ func (t *Table) drop(p *partition, at place) {
 	t.dropPastLoans(p, s.id)
 	p.setSpilledTotal(s.id, algorithm.Total{})
 	p.reports.set(&p.memory, s.id, nil)
-	TalliesOf(t).drop(p, s.id)
+	t.tallies().drop(p, s.id)
 	p.memory.add(-p.freeLog(logOf(s, t.rules.at(s.rule.number()))))
 	t.prefixes.release(at.seg.names.at(s.nameAt()))
 	at.seg.names.drop(s.nameAt())

@@ -63,7 +63,7 @@ type Table struct {
 	branchBytes       atomic.Int64
 	withHolds         atomic.Int64 // partitions that TendHolds has to visit
 	claimBytes        atomic.Int64 // the part of memory.held that claims take
-	reportsExpectedAt atomic.Int64 // see Tallies.ExpectReports
+	reportsExpectedAt atomic.Int64 // see Table.ExpectReports
 
 	borrowing borrowing
 	marking   marking
@@ -127,7 +127,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	var stamps logs
 	pt := &t.partitions[p]
 	pt.mu.Lock()
-	TalliesOf(t).changePhase(pt, ph)
+	t.tallies().changePhase(pt, ph)
 	switch {
 	case pt.phase == Released && ph == Acquiring: // another node may have made refunds since
 		pt.clearFlags(firsthand | handedOff)

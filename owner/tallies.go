@@ -1,7 +1,7 @@
 package owner
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -25,17 +25,16 @@ const (
 	reportsEndAfter = int64(3 * time.Second)
 )
 
-// Tallies gives access to a table's tallies, which count what on_failure: local allows from the table's copies of
+// tallies gives access to a table's tallies, which count what on_failure: local allows from the table's copies of
 // counters. Calls reach them through [Table.Decide]; see [Call].Look.
-type Tallies struct{ table *Table }
+type tallies struct{ table *Table }
 
-// TalliesOf returns the tallies of a table.
-func TalliesOf(t *Table) Tallies { return Tallies{t} }
+func (t *Table) tallies() tallies { return tallies{t} }
 
 // MarkComplete records that the table has received every counter of a partition, so that an absent counter is unused.
 // That stays so until the partition is dropped.
-func (ts Tallies) MarkComplete(partition int) {
-	p := &ts.table.partitions[partition]
+func (t *Table) MarkComplete(partition int) {
+	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.complete = p.phase != None
@@ -43,38 +42,33 @@ func (ts Tallies) MarkComplete(partition int) {
 
 // ExpectReports records that more fallback reports may be on their way, because a report has just arrived or a node is
 // not answering.
-func (ts Tallies) ExpectReports(now int64) { ts.table.reportsExpectedAt.Store(now) }
+func (t *Table) ExpectReports(now int64) { t.reportsExpectedAt.Store(now) }
 
-// Counters returns the counters of a partition that have a tally, in a fixed order.
-func (ts Tallies) Counters(partition int) []ID {
-	p := &ts.table.partitions[partition]
+// Tallied returns the counters of a partition that have a tally, in a fixed order.
+func (t *Table) Tallied(partition int) []ID {
+	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	ids := make([]ID, 0, len(p.tallies))
-	for id := range p.tallies {
-		ids = append(ids, id)
-	}
-	slices.SortFunc(ids, func(a, b ID) int { return cmp.Or(cmp.Compare(a.Hi, b.Hi), cmp.Compare(a.Lo, b.Lo)) })
-	return ids
+	return slices.SortedFunc(maps.Keys(p.tallies), ID.Compare)
 }
 
-// Forget drops the tally of a counter that was reset.
-func (ts Tallies) Forget(partition int, id ID) {
-	p := &ts.table.partitions[partition]
+// ForgetTally drops the tally of a counter that was reset.
+func (t *Table) ForgetTally(partition int, id ID) {
+	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	ts.drop(p, id)
+	t.tallies().drop(p, id)
 }
 
 // The methods below require the partition's lock.
 
-func (ts Tallies) hasRoom() bool {
+func (ts tallies) hasRoom() bool {
 	m := &ts.table.memory
 	return m.tallied.Load() < m.max/tallyShare && m.used.Load() < m.limit(withinMargin)
 }
 
 // store replaces the tally of a counter that exists. It drops a tally that has no missing units.
-func (ts Tallies) store(p *partition, id ID, y *tally) {
+func (ts tallies) store(p *partition, id ID, y *tally) {
 	old := p.tallies[id]
 	if stamps := max(minStamps, cap(old.state.Log)); cap(y.state.Log) > stamps && !ts.hasRoom() {
 		y.state = y.rule.Coarsen(y.state, stamps)
@@ -95,14 +89,14 @@ func (ts Tallies) store(p *partition, id ID, y *tally) {
 	}
 }
 
-func (ts Tallies) drop(p *partition, id ID) {
+func (ts tallies) drop(p *partition, id ID) {
 	if p.tallies != nil {
 		ts.store(p, id, &tally{})
 	}
 }
 
 // find returns a counter's tally, or the zero tally. It drops a tally that has ended.
-func (ts Tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
+func (ts tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
 	y, found = p.tallies[id]
 	if !found {
 		return tally{}, false
@@ -117,7 +111,7 @@ func (ts Tallies) find(p *partition, now int64, id ID) (y tally, found bool) {
 }
 
 // reservedUntil returns when a holder stops waiting for the reports of a tally.
-func (ts Tallies) reservedUntil(y *tally) int64 {
+func (ts tallies) reservedUntil(y *tally) int64 {
 	since := y.expiresAt - reserveFor
 	quietSince := max(since, ts.table.reportsExpectedAt.Load())
 	earlyEnd := quietSince + reportsEndAfter
@@ -128,7 +122,7 @@ func (ts Tallies) reservedUntil(y *tally) int64 {
 }
 
 // has reports whether a counter has a tally.
-func (ts Tallies) has(p *partition, now int64, id ID) bool {
+func (ts tallies) has(p *partition, now int64, id ID) bool {
 	if p.tallies == nil {
 		return false
 	}
@@ -137,7 +131,7 @@ func (ts Tallies) has(p *partition, now int64, id ID) bool {
 }
 
 // copied returns the table's state of a counter under the given rule. The result shares no memory with the table.
-func (ts Tallies) copied(p *partition, now int64, id ID, rule *algorithm.Rule) algorithm.State {
+func (ts tallies) copied(p *partition, now int64, id ID, rule *algorithm.Rule) algorithm.State {
 	at, found := p.find(id)
 	if !found {
 		return algorithm.State{}
@@ -148,7 +142,7 @@ func (ts Tallies) copied(p *partition, now int64, id ID, rule *algorithm.Rule) a
 
 // unreported returns how many units of a counter are still expected in reports. It leaves out holds, because a new
 // owner learns of them from their nodes.
-func (ts Tallies) unreported(p *partition, now int64, id ID) int64 {
+func (ts tallies) unreported(p *partition, now int64, id ID) int64 {
 	if p.tallies == nil {
 		return 0
 	}
@@ -161,7 +155,7 @@ func (ts Tallies) unreported(p *partition, now int64, id ID) int64 {
 }
 
 // confirm records that the owner has counted units of a counter that on_failure had allowed.
-func (ts Tallies) confirm(p *partition, id ID, units int64) {
+func (ts tallies) confirm(p *partition, id ID, units int64) {
 	y, found := p.tallies[id]
 	if found {
 		y.confirm(units)
@@ -171,7 +165,7 @@ func (ts Tallies) confirm(p *partition, id ID, units int64) {
 
 // changePhase converts the tallies of a partition that is about to enter another phase. A holder's counter grows by
 // requests that the tally never sees, so a holder adds the missing units instead of comparing the two.
-func (ts Tallies) changePhase(p *partition, to Phase) {
+func (ts tallies) changePhase(p *partition, to Phase) {
 	p.complete = to == Holding || p.complete && to != None
 	if to == None {
 		p.importedAt = 0
@@ -195,7 +189,7 @@ func (ts Tallies) changePhase(p *partition, to Phase) {
 }
 
 // inherit takes over the tally that has come with a counter, if this node is the counter's owner.
-func (ts Tallies) inherit(p *partition, now int64, e *Entry) {
+func (ts tallies) inherit(p *partition, now int64, e *Entry) {
 	if p.phase == Replica || missedReset(p.mark(e.ID, now), e.Mark.Receive(now)) || !ts.hasRoom() {
 		return
 	}
@@ -231,14 +225,14 @@ func (p *partition) tallyLifetime() int64 {
 
 // ensureCounter creates an empty counter if there is none, and reports whether the counter exists. A tally is swept
 // and exported together with its counter.
-func (ts Tallies) ensureCounter(p *partition, now int64, c *Call) bool {
+func (ts tallies) ensureCounter(p *partition, now int64, c *Call) bool {
 	_, err := ts.table.slotFor(p, now, c, withinBound)
 	return err == nil
 }
 
 // contests reports whether a Take at the holder needs units that are reserved for reports. The holder does not deny
 // such a call, because the call may itself be in the tally. It leaves the call to on_failure, which knows.
-func (ts Tallies) contests(p *partition, now int64, c *Call) bool {
+func (ts tallies) contests(p *partition, now int64, c *Call) bool {
 	if c.Shadow || !c.Kind().NeedsQuota() {
 		return false
 	}

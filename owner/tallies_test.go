@@ -13,7 +13,7 @@ import (
 
 func completeReplica() *Table {
 	table := tableIn(Replica)
-	TalliesOf(table).MarkComplete(0)
+	table.MarkComplete(0)
 	return table
 }
 
@@ -109,7 +109,7 @@ func TestHowATallyEnds(t *testing.T) {
 		"all of it is reported":    {event: replicated(reportOf(c, 1, 4), start)},
 		"the owner has counted it": {event: func(r *Table) { lookAt(r, start, c, TallyConfirm, 4) }},
 		"a reset is replicated":    {event: replicated(&reset, start+int64(time.Second))},
-		"a reset is announced":     {event: func(r *Table) { TalliesOf(r).Forget(0, c.ID) }},
+		"a reset is announced":     {event: func(r *Table) { r.ForgetTally(0, c.ID) }},
 		"the report is lost":       {event: replicated(c, later)},
 		"a holder waits in vain":   {event: func(r *Table) { r.SetPhase(0, Holding) }},
 		"the replica is dropped":   {event: func(r *Table) { r.SetPhase(0, None) }},
@@ -129,7 +129,7 @@ func TestHowATallyEnds(t *testing.T) {
 func TestHowLongAHolderWaitsForAReport(t *testing.T) {
 	rule := mustRule(t, per(10, 1000*time.Hour, limit.FixedWindow))
 	alice, bob := on(tableIn(None), "alice", rule), on(tableIn(None), "bob", rule)
-	silentMember := func(holder *Table, now int64) { TalliesOf(holder).ExpectReports(now) }
+	silentMember := func(holder *Table, now int64) { holder.ExpectReports(now) }
 	otherReport := func(holder *Table, now int64) { answer(holder, now, reportOf(bob, uint64(now), 1)) }
 	for name, test := range map[string]struct {
 		event       func(holder *Table, now int64)
@@ -182,7 +182,7 @@ func TestTalliesStayWithinTheirMemory(t *testing.T) {
 	const memory = 1 << 20
 	table := NewTable(Config{Partitions: 1, Memory: memory})
 	table.SetPhase(0, Replica)
-	TalliesOf(table).MarkComplete(0)
+	table.MarkComplete(0)
 	rule := mustRule(t, per(10, time.Hour, limit.FixedWindow))
 	for i := range 1000 {
 		lookAt(table, start, on(table, key(i), rule), TallyTake, 1)
@@ -226,7 +226,7 @@ func TestATallySaysInUseOnlyWhileAHoldRuns(t *testing.T) {
 
 func TestALookIsNotDeniedByItsOwnHold(t *testing.T) {
 	table := tableIn(Holding)
-	TalliesOf(table).MarkComplete(0)
+	table.MarkComplete(0)
 	c := on(table, "alice", mustRule(t, per(5, time.Hour, limit.SlidingWindowLog)))
 	c.Cost = 5
 	c.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}

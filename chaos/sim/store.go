@@ -87,19 +87,13 @@ func (s *store) roomOfHolders(p int, now int64, entries []owner.Entry) (all []ke
 // MarkComplete is called by the core when a replica has received a whole snapshot.
 func (s *store) MarkComplete(p int) {
 	if s.n.w.cfg.flaw != incompleteReplicas {
-		owner.TalliesOf(s.Table).MarkComplete(p)
+		s.Table.MarkComplete(p)
 	}
 }
-
-// Tallied is called by the core when a holder that has stalled asks for the replica.
-func (s *store) Tallied(p int) []owner.ID { return owner.TalliesOf(s.Table).Counters(p) }
-
-// ExpectReports is called by the core while a member does not answer.
-func (s *store) ExpectReports(now int64) { owner.TalliesOf(s.Table).ExpectReports(now) }
 
 // forgetTallies is a planted fault of a node that has taken a partition over.
 func (n *node) forgetTallies(p int) {
 	for _, k := range n.w.of(p) {
-		owner.TalliesOf(n.table).Forget(p, k.id)
+		n.table.ForgetTally(p, k.id)
 	}
 }

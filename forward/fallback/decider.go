@@ -143,7 +143,7 @@ func (d *Decider) Reset(now int64, partition int, id owner.ID) {
 	d.overLimit.Forget(now, id)
 	d.shares.reset(now, id)
 	if d.cfg.Copies != nil {
-		owner.TalliesOf(d.cfg.Copies).Forget(partition, id)
+		d.cfg.Copies.ForgetTally(partition, id)
 	}
 }
 

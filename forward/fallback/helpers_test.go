@@ -130,7 +130,7 @@ func newRig(t *testing.T, as role, change ...func(*Config)) *rig {
 func (r *rig) newTable(phase owner.Phase) *owner.Table {
 	table := owner.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return r.now }})
 	table.SetPhase(0, phase)
-	owner.TalliesOf(table).MarkComplete(0)
+	table.MarkComplete(0)
 	return table
 }
 

@@ -163,7 +163,7 @@ func (s *syncer) fail(err error) {
 // write puts these counters on disk, each once.
 func (s *syncer) write(these []written) error {
 	slices.SortFunc(these, func(a, b written) int {
-		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id.Hi, b.id.Hi), cmp.Compare(a.id.Lo, b.id.Lo))
+		return cmp.Or(cmp.Compare(a.partition, b.partition), a.id.Compare(b.id))
 	})
 	these = slices.Compact(these)
 	var ids []owner.ID

@@ -23,6 +23,8 @@ type slowDisk struct {
 	asked atomic.Int32
 }
 
+func (*slowDisk) HandedOff(int) {}
+
 func (s *slowDisk) Synced(_ int, _ owner.ID, done func()) {
 	s.asked.Add(1)
 	if s.takes == 0 {
@@ -126,6 +128,8 @@ type stuckDisk struct {
 	mu      sync.Mutex
 	waiting []func()
 }
+
+func (*stuckDisk) HandedOff(int) {}
 
 func (s *stuckDisk) Synced(_ int, _ owner.ID, done func()) {
 	s.mu.Lock()

@@ -25,8 +25,8 @@ func newStore(d *Driver, now int64) *store {
 func (s *store) SetPhase(p int, to owner.Phase) {
 	from := s.Table.Phase(p)
 	handedOff := from == owner.Released && (to == owner.Replica || to == owner.None)
-	if disk, ok := s.d.disk.(handOffWriter); ok && handedOff {
-		disk.HandedOff(p)
+	if handedOff && s.d.disk != nil {
+		s.d.disk.HandedOff(p)
 	}
 	s.Table.SetPhase(p, to)
 	now := s.d.cfg.Now()
@@ -38,12 +38,3 @@ func (s *store) SetPhase(p int, to owner.Phase) {
 	}
 	s.since[p] = now
 }
-
-// MarkComplete is called by the core when a replica has received a whole snapshot.
-func (s *store) MarkComplete(p int) { owner.TalliesOf(s.Table).MarkComplete(p) }
-
-// Tallied is called by the core when a holder that has stalled asks for the replica.
-func (s *store) Tallied(p int) []owner.ID { return owner.TalliesOf(s.Table).Counters(p) }
-
-// ExpectReports is called by the core while a member does not answer.
-func (s *store) ExpectReports(now int64) { owner.TalliesOf(s.Table).ExpectReports(now) }

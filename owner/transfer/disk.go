@@ -93,12 +93,8 @@ func (c *Core) offerSkipped(p int) {
 // offerMarkedReplicas is for a node that may have been declared dead, but will never hear of it. Most such nodes
 // were only slow, so they offer no more than is necessary.
 func (c *Core) offerMarkedReplicas() {
-	store, ok := c.cfg.Store.(markStore)
-	if !ok {
-		return
-	}
 	for p := range c.parts {
-		if store.HasMarks(p) {
+		if c.cfg.Store.HasMarks(p) {
 			c.offerSkipped(p)
 		}
 	}

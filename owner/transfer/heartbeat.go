@@ -184,8 +184,9 @@ func (c *Core) isPrompt(m *member) bool {
 
 // ownersOfHolds returns the owners of the counters on which this node has holds. They need a
 // heartbeat at every beat, or they would end the holds if gossip declared this node dead by mistake.
+// Fallback reports do not count: an owner has nothing to end for them, and a late node has reports for every owner.
 func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
-	partitions := c.partitionsWithHolds()
+	partitions := c.cfg.Registry.PartitionsWithHolds()
 	if len(partitions) == 0 {
 		return nil
 	}
@@ -202,20 +203,6 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 		}
 	}
 	return owners
-}
-
-// partitionsWithHolds returns the partitions in which this node has holds. If the registry can tell them apart, fallback
-// reports do not count: an owner has nothing to end for them, and a node that is late has reports for every owner.
-func (c *Core) partitionsWithHolds() (partitions []int) {
-	if registry, ok := c.cfg.Registry.(interface{ PartitionsWithHolds() []int }); ok {
-		return registry.PartitionsWithHolds()
-	}
-	for p := range c.parts {
-		if c.cfg.Registry.Has(p) {
-			partitions = append(partitions, p)
-		}
-	}
-	return partitions
 }
 
 // sumToTell is 0 now and then: the sum does not contain the ages of the dead, and

@@ -11,11 +11,6 @@ import "github.com/ringlimit/ringlimit/owner"
 // quickestTakeover is the least time after a node's last decision until a peer takes over without a handoff.
 const quickestTakeover = 1_000 * ms
 
-// intactStore is a Store that wants to know since when its counters are intact.
-type intactStore interface {
-	SetIntactSince(partition int, since int64)
-}
-
 // intactFor returns [Answer].IntactFor for a partition that this node has released.
 func (c *Core) intactFor(p int) int64 {
 	since := c.parts[p].intactSince

@@ -8,22 +8,13 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// lineStore is a Store that adds up usage which was counted apart.
-type lineStore interface {
-	BeginLine(partition int, line owner.Line, apart bool)
-}
-
 // beginLine is called before this node decides for a partition. A silent owner may be deciding for it too, on the other
 // side of a network partition. A wrong guess costs memory or usage, but never counts a request twice.
 func (c *Core) beginLine(p int) {
-	store, ok := c.cfg.Store.(lineStore)
-	if !ok {
-		return
-	}
 	apart := slices.ContainsFunc(c.view.members, func(m member) bool {
 		return m.Owner && !m.Stopped && (m.State == Dead || m.cutOff != 0)
 	})
-	store.BeginLine(p, c.newLine(p), apart)
+	c.cfg.Store.BeginLine(p, c.newLine(p), apart)
 }
 
 // newLine returns a line that differs between processes, partitions and times. It uses no random numbers, so that the

@@ -151,8 +151,9 @@ func TestAMemberThatWithdrawsIsStillReachable(t *testing.T) {
 // holdsIn is a registry with holds in one partition.
 type holdsIn int
 
-func (h holdsIn) Has(partition int) bool   { return partition == int(h) }
-func (holdsIn) In(int, int64) []owner.Hold { return nil }
+func (h holdsIn) Has(partition int) bool     { return partition == int(h) }
+func (holdsIn) In(int, int64) []owner.Hold   { return nil }
+func (h holdsIn) PartitionsWithHolds() []int { return []int{int(h)} }
 
 func TestTheOwnerOfAHoldGetsEveryHeartbeat(t *testing.T) {
 	p, others := settledFleet(t, 60)

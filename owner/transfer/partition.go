@@ -73,9 +73,7 @@ func (c *Core) review(p int) {
 func (c *Core) hold(p int) {
 	c.parts[p].interrupted = 0
 	c.ledgers[p].open()
-	if store, ok := c.cfg.Store.(intactStore); ok {
-		store.SetIntactSince(p, c.parts[p].intactSince)
-	}
+	c.cfg.Store.SetIntactSince(p, c.parts[p].intactSince)
 	c.beginLine(p)
 	c.setPhase(p, owner.Holding)
 	c.appoint(p)

@@ -107,19 +107,9 @@ func (c *Core) hasNothingNew(from membership.NodeID, boot membership.BootID, a A
 	return pt.soleSender.is(from, boot) && pt.soleSender.since < a.KnownBefore
 }
 
-// tallyStore is a Store that keeps tallies of what on_failure has allowed.
-type tallyStore interface {
-	// Tallied returns the counters of a partition that have a tally.
-	Tallied(partition int) []owner.ID
-}
-
 // exportTallied returns the counters that have a tally. It reports false if they do not fit into one chunk.
 func (c *Core) exportTallied(p int) (_ Chunk, ok bool) {
-	store, ok := c.cfg.Store.(tallyStore)
-	if !ok {
-		return Chunk{}, false
-	}
-	ids := store.Tallied(p)
+	ids := c.cfg.Store.Tallied(p)
 	entries, exported := c.exportThese(p, ids)
 	fits := exported == len(ids) && weight(entries) <= c.cfg.Chunk
 	return Chunk{Entries: entries}, fits

@@ -10,18 +10,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// talliedTable is a Store with tallies, like the driver's.
-type talliedTable struct{ *owner.Table }
-
-func (s talliedTable) Tallied(p int) []owner.ID { return owner.TalliesOf(s.Table).Counters(p) }
-func (s talliedTable) MarkComplete(p int)       { owner.TalliesOf(s.Table).MarkComplete(p) }
-
 // If a stall caused a full copy, the copy could cause the next stall.
 func TestNodesThatStallCopyNoCounters(t *testing.T) {
 	m := newMachine(t, machinePace, 20)
-	for _, p := range m.nodes {
-		p.cfg.Store = talliedTable{p.table}
-	}
 	for stall := range 2 {
 		for _, p := range m.nodes {
 			p.Suspended(m.now)
@@ -69,7 +60,6 @@ func TestWhenAReplicaIsSentInFull(t *testing.T) {
 		"the disk has been read late":  {func(p *peer) { batch(p, "b"); p.keep(partition, 0, onDisk(t, "used", 4)) }, 6, true},
 	} {
 		p := newNode(t, 1_700_003_700_000*ms, "a")
-		p.cfg.Store = talliedTable{p.table}
 		p.Reset(p.now) // it joins, and so owns nothing
 		p.Learn(p.now, []Record{record("b", membership.Serving), record("c", membership.Serving)})
 		test.history(p)

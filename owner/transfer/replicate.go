@@ -35,7 +35,7 @@ type replica struct {
 	diverted  uint64            // the number of the latest batch that went to a substitute
 	refusals  refusals
 
-	checksSent uint64 // where the checks of the next batch begin; see checkStore
+	checksSent uint64 // where the checks of the next batch begin; see Store.ExportChecks
 
 	heard  int64 // when the recipient last answered, or owed no answer
 	resent int64 // see retransmitSlowly
@@ -136,7 +136,7 @@ func (c *Core) sendBatch(p int, b *batch) {
 		r.diverted = max(r.diverted, b.number)
 	}
 	chunk := Chunk{Entries: entries}
-	chunk.Checks, r.checksSent = c.exportChecks(p, r.checksSent)
+	chunk.Checks, r.checksSent = c.cfg.Store.ExportChecks(p, r.checksSent)
 	c.batches.add(r.recipient, Batch{Partition: p, Stream: r.stream, Number: b.number, Chunk: chunk})
 }
 

@@ -106,7 +106,7 @@ func (c *Core) sendSnapshot(p int) {
 		part.Chunk = c.exportNext(p, &r.snapshot)
 		part.Completes = !part.Chunk.More && !r.backup
 	}
-	part.Chunk.Checks, r.snapshot.checksSent = c.exportChecks(p, r.snapshot.checksAcked)
+	part.Chunk.Checks, r.snapshot.checksSent = c.cfg.Store.ExportChecks(p, r.snapshot.checksAcked)
 	c.batches.add(r.to, part)
 }
 

@@ -62,10 +62,9 @@ func (c *Core) keep(from membership.NodeID, boot membership.BootID, b *Batch) {
 		b.Chunk.setOrigin(owner.Streamed)
 	}
 	c.take(b.Partition, &b.Chunk)
-	pt.complete = pt.complete || b.Completes
-	store, ok := c.cfg.Store.(completionStore)
-	if ok && b.Completes {
-		store.MarkComplete(b.Partition)
+	if b.Completes {
+		pt.complete = true
+		c.cfg.Store.MarkComplete(b.Partition)
 	}
 }
 

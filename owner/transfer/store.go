@@ -2,27 +2,31 @@ package transfer
 
 import "github.com/ringlimit/ringlimit/owner"
 
-// Store is what a core needs of an owner.Table, which is one.
+// Store is what a core needs of an [owner.Table], which documents these methods. The driver and the simulation wrap the
+// table to watch it.
 type Store interface {
-	// SetPhase changes a partition's phase. None drops its counters. Nothing is
-	// decided in a phase but Holding from the moment of the change on.
+	// SetPhase changes a partition's phase. From that moment on, the store decides only if the phase is Holding.
 	SetPhase(partition int, phase owner.Phase)
-	// Export returns the next counters of a partition and where to go on.
+	SetIntactSince(partition int, since int64)
+	BeginLine(partition int, line owner.Line, apart bool)
+	MarkComplete(partition int)
+
 	Export(partition int, now int64, from owner.Cursor, most int) (entries []owner.Entry, next owner.Cursor, done bool)
-	// ExportThese returns the counters with these IDs, as far as there are any.
 	ExportThese(partition int, now int64, ids []owner.ID) []owner.Entry
-	// Import merges counters into a partition that is acquired, held or a replica: the
-	// most restrictive of two states wins. Its error says which of them are unusable; the
-	// others are merged.
-	Import(partition int, now int64, entries []owner.Entry) error
-	// Size is how many counters a partition has, and of how many bytes their
-	// names are.
-	Size(partition int) (counters, names int)
-	// Expect makes room for so many counters more that Import is about to bring.
-	Expect(partition int, counters, names int)
-	// ExportHolds returns the holds of the partition's counters, and ImportHolds merges such.
 	ExportHolds(partition int, now int64) []owner.Hold
+	ExportChecks(partition int, from uint64) (ids []owner.CheckID, next uint64)
+
+	Expect(partition int, counters, names int)
+	// Import merges counters. Its error says which of them are unusable; the others are merged.
+	Import(partition int, now int64, entries []owner.Entry) error
 	ImportHolds(partition int, now int64, holds []owner.Hold)
+	ImportChecks(partition int, ids []owner.CheckID)
+
+	Size(partition int) (counters, names int)
+	HasRoomFor(partitions int) bool
+	HasMarks(partition int) bool
+	Tallied(partition int) []owner.ID
+	ExpectReports(now int64)
 }
 
 // Registry has what the requests of this node hold: a *hold.Registry.
@@ -30,6 +34,8 @@ type Registry interface {
 	// Has reports whether there is anything In the partition.
 	Has(partition int) bool
 	In(partition int, now int64) []owner.Hold
+	// PartitionsWithHolds is like Has for all partitions, but leaves out fallback reports.
+	PartitionsWithHolds() []int
 }
 
 // noRegistry is that of a node whose requests hold nothing.
@@ -37,6 +43,7 @@ type noRegistry struct{}
 
 func (noRegistry) Has(int) bool               { return false }
 func (noRegistry) In(int, int64) []owner.Hold { return nil }
+func (noRegistry) PartitionsWithHolds() []int { return nil }
 
 const (
 	exportAtOnce = 16  // counters, before a look at how long their logs are
@@ -67,36 +74,6 @@ func (k *Chunk) setOrigin(from owner.Origin) {
 	}
 }
 
-// markStore is a Store that keeps marks, as an owner.Table does.
-type markStore interface {
-	HasMarks(partition int) bool
-}
-
-// completionStore is a Store that wants to know when a replica has received every counter of its partition.
-type completionStore interface {
-	MarkComplete(partition int)
-}
-
-// checkStore is a Store that remembers which checks it has counted.
-type checkStore interface {
-	ExportChecks(partition int, from uint64) (ids []owner.CheckID, next uint64)
-	ImportChecks(partition int, ids []owner.CheckID)
-}
-
-// exportChecks is [checkStore.ExportChecks], for any Store.
-func (c *Core) exportChecks(p int, from uint64) (ids []owner.CheckID, next uint64) {
-	store, ok := c.cfg.Store.(checkStore)
-	if !ok {
-		return nil, from
-	}
-	return store.ExportChecks(p, from)
-}
-
-// reportStore is a Store that waits longer for fallback reports while a member may be unable to deliver them.
-type reportStore interface {
-	ExpectReports(now int64)
-}
-
 // mostPromptMembers is the largest number of members whose silence is noticed within the 3 seconds for which the store
 // waits. Members get their heartbeats in turn, and one counts as silent when it has missed two.
 const mostPromptMembers = 12
@@ -104,10 +81,6 @@ const mostPromptMembers = 12
 // noteSilentMembers tells the store if any member that may still be running does not answer directly, or if there are
 // too many members to know that in time.
 func (c *Core) noteSilentMembers() {
-	store, ok := c.cfg.Store.(reportStore)
-	if !ok {
-		return
-	}
 	running := 0
 	for i := range c.view.members {
 		m := &c.view.members[i]
@@ -116,7 +89,7 @@ func (c *Core) noteSilentMembers() {
 		}
 		running++
 		if running > mostPromptMembers || m.missed > 1 || m.State == Dead || c.links.Broken(m.ID) {
-			store.ExpectReports(c.now)
+			c.cfg.Store.ExpectReports(c.now)
 			return
 		}
 	}
@@ -170,8 +143,8 @@ func (c *Core) importChunk(p int, chunk *Chunk) {
 		counters, names := c.cfg.Store.Size(p)
 		c.cfg.Store.Expect(p, chunk.Counters-counters, chunk.Names-names)
 	}
-	if store, ok := c.cfg.Store.(checkStore); ok && len(chunk.Checks) > 0 {
-		store.ImportChecks(p, chunk.Checks)
+	if len(chunk.Checks) > 0 {
+		c.cfg.Store.ImportChecks(p, chunk.Checks)
 	}
 	if err := c.cfg.Store.Import(p, c.now, chunk.Entries); err != nil {
 		c.do(Complain{p, err})

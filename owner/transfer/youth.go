@@ -18,12 +18,6 @@ const (
 	youthPrecision = 100 * ms
 )
 
-// roomStore is a Store with a bound on its memory.
-type roomStore interface {
-	// HasRoomFor reports whether the store could keep the given number of partitions, at their current average size.
-	HasRoomFor(partitions int) bool
-}
-
 // beginYouth starts this node's first minute. If this node was already waiting when the oldest owner began to serve,
 // the two have started together, however long this node has taken to follow.
 func (c *Core) beginYouth() {
@@ -109,8 +103,7 @@ func (c *Core) reviewYouth() {
 	if c.now >= c.view.regroupAt {
 		c.changed = true
 	}
-	store, isBounded := c.cfg.Store.(roomStore)
-	if !isBounded || c.now > c.me().youngUntil+cohortSpan || c.changed {
+	if c.now > c.me().youngUntil+cohortSpan || c.changed {
 		return
 	}
 	elders := len(c.placement().elders)
@@ -118,7 +111,7 @@ func (c *Core) reviewYouth() {
 		return
 	}
 	even := len(c.parts)/elders + len(c.parts)/len(c.view.owners)
-	if !store.HasRoomFor(min(len(c.parts), even+even/4)) { // rings are uneven
+	if !c.cfg.Store.HasRoomFor(min(len(c.parts), even+even/4)) { // rings are uneven
 		// This is never reset, so that the replicas do not move back and forth.
 		c.eldersAreFull = true
 		c.changed = true
