@@ -11,7 +11,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // maxLinger is how long a check may go on after its caller has given up, unless the check was queued.
@@ -263,9 +262,9 @@ func (r *round) verdict(k int) (*limit.Verdict, error) {
 	kind, err := c.Kind(), result.Err
 	switch {
 	case err == nil:
-	case errors.Is(err, context.Canceled), kind == callkind.Settle, kind.IsReport(): // nobody waits for an answer
+	case errors.Is(err, context.Canceled), kind == owner.KindSettle, kind.IsReport(): // nobody waits for an answer
 		return nil, err
-	case kind == callkind.Refund, kind == callkind.Reset:
+	case kind == owner.KindRefund, kind == owner.KindReset:
 		r.noteFailure(k)
 		return nil, err
 	default:

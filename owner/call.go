@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // Call is a charge and where its counter lies.
@@ -44,42 +43,6 @@ type Call struct {
 	Check CheckID
 	// Claim, unless it is nil, makes a Take or a Peek the call of a waiter. It is valid only during the call.
 	Claim *Claim
-}
-
-// Kind returns what the call asks for. It follows from the fields, so a call that changes its Mode changes its kind.
-//
-// Every check calls it, so it is kept small enough to be inlined.
-func (c *Call) Kind() callkind.Kind {
-	if c.Look {
-		if c.Step > TallyTake {
-			return callkind.Correction
-		}
-		return callkind.Look
-	}
-	switch c.Mode {
-	case algorithm.Take:
-		switch c.Hold.Kind {
-		case algorithm.NoHold:
-			return callkind.Check
-		case algorithm.Resumed:
-			return callkind.Resume
-		}
-		return callkind.Reserve
-	case algorithm.Refund:
-		if c.Hold.Kind != algorithm.NoHold {
-			return callkind.RefundReport
-		}
-		if c.Cost == limit.MaxCost {
-			return callkind.Reset
-		}
-		return callkind.Refund
-	case algorithm.Settle:
-		if c.Age > 0 {
-			return callkind.ChargeReport
-		}
-		return callkind.Settle
-	}
-	return callkind.Peek
 }
 
 // wantsQuota reports whether the call is a Take or its first step.

@@ -5,12 +5,11 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // decideClaimed answers a call that has a claim, or whose partition has claims.
-func (t *Table) decideClaimed(p *partition, now int64, kind callkind.Kind, c *Call, v *limit.Verdict) error {
-	competes := (kind.NeedsQuota() || kind == callkind.Peek) && !p.isRunning(c)
+func (t *Table) decideClaimed(p *partition, now int64, kind Kind, c *Call, v *limit.Verdict) error {
+	competes := (kind.NeedsQuota() || kind == KindPeek) && !p.isRunning(c)
 	cs := p.claims[c.ID]
 	if competes && c.Claim != nil && !cs.isFullBefore(now, c.Claim) {
 		return t.decideWaiter(p, now, kind, c, v)
@@ -39,7 +38,7 @@ func (p *partition) isRunning(c *Call) bool {
 }
 
 // decideLast answers a call that ranks behind all claims, and leaves none.
-func (t *Table) decideLast(p *partition, now int64, kind callkind.Kind, cs *claims, c *Call, v *limit.Verdict) error {
+func (t *Table) decideLast(p *partition, now int64, kind Kind, cs *claims, c *Call, v *limit.Verdict) error {
 	if now >= cs.due {
 		t.reviewClaims(p, now, c.ID, cs)
 	}
@@ -48,7 +47,7 @@ func (t *Table) decideLast(p *partition, now int64, kind callkind.Kind, cs *clai
 		return t.decideByKind(p, now, kind, c, v)
 	}
 	look := c.asPeek()
-	if err := t.decideByKind(p, now, callkind.Peek, &look, v); err != nil {
+	if err := t.decideByKind(p, now, KindPeek, &look, v); err != nil {
 		return err
 	}
 	if v.Allowed && (isClosed || !c.Rule.FitsBehind(v, c.Cost, cs.units)) {
@@ -72,9 +71,9 @@ func denyForClaims(v *limit.Verdict) {
 }
 
 // decideWaiter answers a Take or a Peek that has a claim.
-func (t *Table) decideWaiter(p *partition, now int64, kind callkind.Kind, c *Call, v *limit.Verdict) error {
+func (t *Table) decideWaiter(p *partition, now int64, kind Kind, c *Call, v *limit.Verdict) error {
 	look := c.asPeek()
-	if err := t.decideByKind(p, now, callkind.Peek, &look, v); err != nil {
+	if err := t.decideByKind(p, now, KindPeek, &look, v); err != nil {
 		return err
 	}
 	cs := p.openClaims(c)

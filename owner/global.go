@@ -8,7 +8,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // The counter of a global rule counts this region's part. When that runs short, an account beside it borrows
@@ -57,7 +56,7 @@ func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) e
 	own := *c
 	if c.Mode != algorithm.Refund {
 		own = c.asPeek()
-	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == callkind.Reset {
+	} else if a := p.accounts[c.ID]; a != nil && c.Kind() == KindReset {
 		a.ForgetDemand()
 		t.schedule(p, a, now)
 	} else if a != nil { // as when another limit has just refused the request

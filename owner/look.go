@@ -3,7 +3,6 @@ package owner
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A TallyStep says what a look does to the tally beside a copy; see [Call].Look. The values travel between nodes.
@@ -52,7 +51,7 @@ func CutTallyMark(v *limit.Verdict) (marked bool) { return cutMark(v, tallyMark)
 // look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
 // only if it is allowed.
 func (ts tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	if c.Kind() == callkind.Correction {
+	if c.Kind() == KindCorrection {
 		ts.correct(p, now, c)
 		*v = limit.Verdict{}
 		return nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A counter that has had a refund carries a algorithm.Mark, so that earlier copies do not undo the refund. Marks lie
@@ -92,7 +91,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	state := p.state(s, rule)
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
-	if c.Kind() == callkind.Reset {
+	if c.Kind() == KindReset {
 		p.keep(s, logOf(s, rule), rule, &algorithm.State{})
 		p.quotas.noteReset(s.id)
 	}
@@ -137,7 +136,7 @@ func (p *partition) highestCopy(id ID, rule *algorithm.Rule, state algorithm.Sta
 
 // marksReset reports whether the call is a reset that needs a mark. A concurrency limit has no usage to reset.
 func (t *Table) marksReset(c *Call) bool {
-	return c.Kind() == callkind.Reset && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
+	return c.Kind() == KindReset && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
 }
 
 // refundFirst answers a Refund of a counter that does not exist. Only a reset creates the counter.

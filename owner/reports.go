@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // answerReport answers a fallback report. A report that arrives twice is applied once.
@@ -14,7 +13,7 @@ func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict)
 	by := t.holder(p, now, c.Hold.Holder)
 	at := now - int64(min(c.Age, 2*limit.MaxWindow))
 	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
-	isRefund := c.Kind() == callkind.RefundReport
+	isRefund := c.Kind() == KindRefundReport
 	voidFrom := at
 	if isRefund {
 		// If a reset and a charge have the same time, the client gets its refund. An age is at least 1, so at may be 1 early.

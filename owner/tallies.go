@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 const (
@@ -243,6 +242,6 @@ func (ts tallies) contests(p *partition, now int64, c *Call) bool {
 	peek := *c
 	peek.Mode = algorithm.Peek
 	var v limit.Verdict
-	err := ts.table.decideByKind(p, max(now, p.floor), callkind.Peek, &peek, &v) // without claims
+	err := ts.table.decideByKind(p, max(now, p.floor), KindPeek, &peek, &v) // without claims
 	return err == nil && v.Allowed && c.Least() > v.Remaining-reserved
 }

@@ -5,7 +5,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A failure is a call that has no owner's verdict.
@@ -36,7 +35,7 @@ func (d *Decider) decide(now int64, f *failure, denied bool) {
 	default:
 		f.verdict = d.local(now, f, &c)
 	}
-	if c.Kind() == callkind.Resume { // it runs in any case, and its holder has to know
+	if c.Kind() == owner.KindResume { // it runs in any case, and its holder has to know
 		f.verdict.Allowed = true
 		f.verdict.Reason = limit.NoReason
 		f.verdict.RetryAfter = 0
@@ -127,7 +126,7 @@ func (f *failure) verdictOfCounted() limit.Verdict {
 
 // charges reports whether an owner that allows the call adds its cost to the counter. A hold's cost comes with its Settle.
 func charges(c *owner.Call) bool {
-	return c.Kind() == callkind.Check && c.Rule.Algorithm != limit.Concurrency
+	return c.Kind() == owner.KindCheck && c.Rule.Algorithm != limit.Concurrency
 }
 
 // followsRequest reports whether a late call must end up counted if and only if its request is allowed. That does not

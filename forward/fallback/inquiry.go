@@ -10,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A look asks a node whether its copy of a counter allows a call, for on_failure: local. If so, the node adds the cost
@@ -85,7 +84,7 @@ func NeedsCheckID(c *owner.Call) bool {
 // is nil if no copy could change the answer of on_failure.
 func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, toSend []*Probe) {
 	kind := c.Kind()
-	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != algorithm.Resumed
+	asksForQuota := kind.NeedsQuota() || kind == owner.KindPeek && c.Hold.Kind != algorithm.Resumed
 	if !asksForQuota || !hasCopies(c.Rule) {
 		return nil, nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // answerer answers the calls of one stream.
@@ -105,7 +104,7 @@ func canDelay(c *owner.Call, r *owner.Result) bool {
 	slack := algorithm.Slack(c.Rule.Spec)
 	hasCopies := slack >= 0
 	hasRoom := r.Verdict.Remaining > max(c.Cost, slack)
-	return r.Taken && c.Kind() == callkind.Check && !c.FailsClosed && hasCopies && hasRoom
+	return r.Taken && c.Kind() == owner.KindCheck && !c.FailsClosed && hasCopies && hasRoom
 }
 
 // postLate sends a late answer without waking sendLate, and reports whether it could. It is called under

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A detail is the number in a record that peer.proto calls the age. Its meaning depends on the kind of the call:
@@ -42,14 +41,14 @@ func ageDetail(age time.Duration) detail { return detail(age) }
 // detailOf returns the detail that a call is sent with.
 func detailOf(c *owner.Call) detail {
 	switch c.Kind() {
-	case callkind.Check, callkind.Reserve, callkind.Resume:
+	case owner.KindCheck, owner.KindReserve, owner.KindResume:
 		if c.FailsClosed {
 			return failsClosedDetail
 		}
 		return checkDetail(c.Check)
-	case callkind.Look:
+	case owner.KindLook:
 		return lookDetail(c.Check, c.Step)
-	case callkind.Correction:
+	case owner.KindCorrection:
 		return correctionDetail(c.Age, c.Step)
 	default:
 		return ageDetail(c.Age)
@@ -63,14 +62,14 @@ func (r *record) unpackDetail(c *owner.Call) {
 		c.Step = owner.TallyStep(r.detail & stepMask)
 	}
 	switch c.Kind() {
-	case callkind.Check, callkind.Reserve, callkind.Resume:
+	case owner.KindCheck, owner.KindReserve, owner.KindResume:
 		c.FailsClosed = r.detail == failsClosedDetail
 		if !c.FailsClosed {
 			c.Check = owner.CheckID(r.detail)
 		}
-	case callkind.Look:
+	case owner.KindLook:
 		c.Check = owner.CheckID(r.detail >> stepBits)
-	case callkind.Correction:
+	case owner.KindCorrection:
 		c.Age = time.Duration(r.detail &^ stepMask)
 	default:
 		c.Age = time.Duration(r.detail)

@@ -6,7 +6,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // blocked reports whether a check has to wait before it is counted, because no node would confirm its charge now.
@@ -20,7 +19,7 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if d.core.Merging(c.Partition) {
 		return true
 	}
-	if !c.FailsClosed || c.Kind() != callkind.Check || isAsync(c) {
+	if !c.FailsClosed || c.Kind() != owner.KindCheck || isAsync(c) {
 		return false
 	}
 	slack := algorithm.Slack(c.Rule.Spec)
