@@ -29,7 +29,7 @@ func (b *branching) size() int64 {
 // not stored.
 func (t *Table) branchingOf(p *partition, s *slot, now int64) *branching {
 	if s.line() == branched {
-		return p.branchings[s.id]
+		return p.branchings.m[s.id]
 	}
 	rule := t.rules.at(s.rule.number())
 	return impliedBranching(rule, p.state(s, rule), p.mark(s.id, now), s.line(), now)
@@ -64,11 +64,7 @@ func (t *Table) storeBranching(p *partition, s *slot, b *branching) {
 		t.forgetLines(p, s)
 		return
 	}
-	if p.branchings == nil {
-		p.branchings = map[ID]*branching{}
-	}
-	p.branchings[s.id] = b
-	p.mostBranchings = max(p.mostBranchings, len(p.branchings))
+	p.branchings.set(s.id, b)
 	s.setLine(branched)
 	t.countBranchBytes(p, b, grown)
 }
@@ -82,26 +78,25 @@ func (t *Table) countBranchBytes(p *partition, b *branching, more int64) {
 // forgetLines is always safe. Merges then keep the stricter copy of the counter.
 func (t *Table) forgetLines(p *partition, s *slot) {
 	if s.line() == branched {
-		b := p.branchings[s.id]
+		b := p.branchings.m[s.id]
 		t.countBranchBytes(p, b, -b.bytes)
-		delete(p.branchings, s.id)
-		p.branchings = shrunk(p.branchings, &p.mostBranchings)
+		p.branchings.delete(s.id)
 	}
 	s.setLine(noLine)
 }
 
 // dropBranchings is for a partition whose counters are dropped.
 func (t *Table) dropBranchings(p *partition) {
-	for _, b := range p.branchings {
+	for _, b := range p.branchings.m {
 		t.countBranchBytes(p, b, -b.bytes)
 	}
-	p.branchings, p.mostBranchings = nil, 0
+	p.branchings.clear()
 }
 
 // sweepBranching gives back the memory of expired branches.
 func (t *Table) sweepBranching(p *partition, s *slot, now int64) {
 	if s.line() == branched {
-		t.keepBranching(p, s, now, p.branchings[s.id])
+		t.keepBranching(p, s, now, p.branchings.m[s.id])
 	}
 }
 
@@ -111,7 +106,7 @@ func (t *Table) carryLines(p *partition, s *slot, now int64, to *algorithm.Rule)
 	case !hasLines(to):
 		t.forgetLines(p, s)
 	case s.line() == branched:
-		b := p.branchings[s.id]
+		b := p.branchings.m[s.id]
 		b.carry(to, now)
 		t.storeBranching(p, s, b)
 	}

@@ -10,7 +10,7 @@ import (
 // decideClaimed answers a call that has a claim, or whose partition has claims.
 func (t *Table) decideClaimed(p *partition, now int64, kind Kind, c *Call, v *limit.Verdict) error {
 	competes := (kind.NeedsQuota() || kind == KindPeek) && !p.isRunning(c)
-	cs := p.claims[c.ID]
+	cs := p.claims.m[c.ID]
 	if competes && c.Claim != nil && !cs.isFullBefore(now, c.Claim) {
 		return t.decideWaiter(p, now, kind, c, v)
 	}
@@ -33,7 +33,7 @@ func (p *partition) isRunning(c *Call) bool {
 	if c.Hold.Kind == algorithm.NoHold || p.holds == nil || p.holds.holders[c.Hold.Holder] == nil {
 		return false
 	}
-	h, known := p.holds.holders[c.Hold.Holder].running[c.Hold.Serial]
+	h, known := p.holds.holders[c.Hold.Holder].running.m[c.Hold.Serial]
 	return known && h.state != Doubtful
 }
 

@@ -113,14 +113,10 @@ func (cs *claims) expire(now int64) {
 
 // openClaims returns the claims on a call's counter, and makes an empty list if there are none. Call reviewClaims next.
 func (p *partition) openClaims(c *Call) *claims {
-	cs := p.claims[c.ID]
+	cs := p.claims.m[c.ID]
 	if cs == nil {
-		if p.claims == nil {
-			p.claims = map[ID]*claims{}
-		}
 		cs = new(claims)
-		p.claims[c.ID] = cs
-		p.mostClaims = max(p.mostClaims, len(p.claims))
+		p.claims.set(c.ID, cs)
 	}
 	cs.rule = c.Rule
 	return cs
@@ -196,24 +192,22 @@ func (t *Table) countClaims(cs *claims, bytes int64) {
 
 func (t *Table) closeClaims(p *partition, id ID, cs *claims) {
 	t.countClaims(cs, 0)
-	delete(p.claims, id)
-	p.claims = shrunk(p.claims, &p.mostClaims)
-	if len(p.claims) == 0 {
-		p.claims = nil
-		p.mostClaims = 0
+	p.claims.delete(id)
+	if len(p.claims.m) == 0 {
+		p.claims.clear()
 	}
 }
 
 // tendClaims ends the claims that have expired, and notices room that no call has freed, as when a hold fades.
 func (t *Table) tendClaims(p *partition, now int64) {
-	for id, cs := range p.claims {
+	for id, cs := range p.claims.m {
 		t.reviewClaims(p, now, id, cs)
 	}
 }
 
 // dropClaims forgets all claims of a partition, and wakes their waiters, who then claim at the next owner.
 func (t *Table) dropClaims(p *partition) {
-	for id, cs := range p.claims {
+	for id, cs := range p.claims.m {
 		for i := range cs.inOrder {
 			cs.inOrder[i].wake()
 		}

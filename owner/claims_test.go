@@ -240,7 +240,7 @@ func TestLawClaimsAreServedInOrder(t *testing.T) {
 		m.now += int64(ClaimLife)
 		m.tested.TendHolds(m.now, heardAt(m.now))
 		m.plain.TendHolds(m.now, heardAt(m.now))
-		if left := m.tested.memory.held.Load() - m.plain.memory.held.Load(); left != 0 || m.tested.partitions[0].claims != nil {
+		if left := m.tested.memory.held.Load() - m.plain.memory.held.Load(); left != 0 || m.tested.partitions[0].claims.m != nil {
 			t.Fatalf("claims are left, with %d bytes", left)
 		}
 	})

@@ -31,8 +31,7 @@ const (
 
 // countedReports has the recent reports of a partition's counters. The zero value is empty.
 type countedReports struct {
-	byCounter map[ID][]rememberedReport
-	most      int // see shrunk
+	byCounter shrinkingMap[ID, []rememberedReport]
 }
 
 type rememberedReport struct {
@@ -41,7 +40,7 @@ type rememberedReport struct {
 }
 
 func (cr *countedReports) has(id ID, holder, serial uint64) bool {
-	return slices.ContainsFunc(cr.byCounter[id], func(r rememberedReport) bool {
+	return slices.ContainsFunc(cr.byCounter.m[id], func(r rememberedReport) bool {
 		return r.Holder == holder && r.Serial == serial
 	})
 }
@@ -52,7 +51,7 @@ func (cr *countedReports) add(m *footprint, now int64, id ID, report CountedRepo
 	if cr.has(id, report.Holder, report.Serial) || m.table.tight() {
 		return false
 	}
-	list := cr.byCounter[id]
+	list := cr.byCounter.m[id]
 	count, oldest := oldestOf(list, report.Holder)
 	switch {
 	case count < MaxUnconfirmedReports:
@@ -80,24 +79,19 @@ func oldestOf(list []rememberedReport, holder uint64) (count, oldest int) {
 }
 
 func (cr *countedReports) set(m *footprint, id ID, list []rememberedReport) {
-	added := int64(len(list) - len(cr.byCounter[id]))
+	added := int64(len(list) - len(cr.byCounter.m[id]))
 	m.add(countedReportBytes * added)
 	m.table.reportIDs.Add(added)
 	if len(list) == 0 {
-		delete(cr.byCounter, id)
-		cr.byCounter = shrunk(cr.byCounter, &cr.most)
+		cr.byCounter.delete(id)
 		return
 	}
-	if cr.byCounter == nil {
-		cr.byCounter = map[ID][]rememberedReport{}
-	}
-	cr.byCounter[id] = list
-	cr.most = max(cr.most, len(cr.byCounter))
+	cr.byCounter.set(id, list)
 }
 
 // renew is for a takeover. The reports may have waited for it for any length of time, and the new standby needs them.
 func (cr *countedReports) renew(now int64) {
-	for _, list := range cr.byCounter {
+	for _, list := range cr.byCounter.m {
 		for i := range list {
 			list[i].since = now
 		}
@@ -105,7 +99,7 @@ func (cr *countedReports) renew(now int64) {
 }
 
 func (cr *countedReports) clear(m *footprint) {
-	for _, list := range cr.byCounter {
+	for _, list := range cr.byCounter.m {
 		m.add(-countedReportBytes * int64(len(list)))
 		m.table.reportIDs.Add(-int64(len(list)))
 	}
@@ -114,7 +108,7 @@ func (cr *countedReports) clear(m *footprint) {
 
 // expireReports forgets a counter's old reports.
 func (p *partition) expireReports(now int64, id ID) {
-	list := p.reports.byCounter[id]
+	list := p.reports.byCounter.m[id]
 	if len(list) == 0 || p.phase == Acquiring || p.phase == Released {
 		return
 	}
@@ -128,7 +122,7 @@ func (p *partition) expireReports(now int64, id ID) {
 // exportReports returns the reports that travel with a copy of a counter. A holder leaves out the reports whose senders
 // have had the answer, so that batches return to their usual size soon after an outage.
 func (p *partition) exportReports(now int64, id ID) (reports []CountedReport) {
-	for _, r := range p.reports.byCounter[id] {
+	for _, r := range p.reports.byCounter.m[id] {
 		if p.phase != Holding || now-r.since < int64(passOnReportsFor) || p.mayBeRepeated(r.CountedReport) {
 			reports = append(reports, r.CountedReport)
 		}

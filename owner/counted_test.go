@@ -49,7 +49,7 @@ func TestTheNextOwnerCountsEachReportOnce(t *testing.T) {
 		t.Errorf("%d of 100 remain after %d reports", v.Remaining, replicated+1)
 	}
 	standby.Sweep(start+int64(rememberReportsFor)+1, 1)
-	if kept := standby.partitions[0].reports.byCounter; len(kept) > 0 {
+	if kept := standby.partitions[0].reports.byCounter.m; len(kept) > 0 {
 		t.Errorf("the replica keeps old reports: %v", kept)
 	}
 	check(t, standby)

@@ -20,9 +20,10 @@ func (t *Table) Detach() *Former {
 		t.tallies().changePhase(from, None)
 		to.phase, from.phase = from.phase, None
 		from.memory.setPhase(None)
-		to.marks, from.marks = from.marks, nil
-		to.totals, from.totals = from.totals, spilledTotals{}
-		to.branchings, from.branchings = from.branchings, nil
+		to.marks, to.totals, to.branchings = from.marks, from.totals, from.branchings
+		from.marks.clear()
+		from.totals.clear()
+		from.branchings.clear()
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
 		t.dropHolds(from)

@@ -104,15 +104,15 @@ func check(t fataler, tab *Table) {
 			}
 		}
 		checkLogs(t, tab, p)
-		own := p.bytes() + markBytes*int64(len(p.marks)) + pastLoanBytes*int64(len(p.pastLoans))
-		own += totalBytes * int64(len(p.totals.byCounter))
+		own := p.bytes() + markBytes*int64(len(p.marks.m)) + pastLoanBytes*int64(len(p.pastLoans.m))
+		own += totalBytes * int64(len(p.totals.m))
 		for _, y := range p.tallies {
 			bytes += y.bytes()
 		}
-		for _, reports := range p.reports.byCounter {
+		for _, reports := range p.reports.byCounter.m {
 			own += countedReportBytes * int64(len(reports))
 		}
-		for _, b := range p.branchings {
+		for _, b := range p.branchings.m {
 			own += b.bytes
 		}
 		bytes += own

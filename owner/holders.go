@@ -37,7 +37,7 @@ func (t *Table) exportHolds(p *partition, now int64) (all []Hold) {
 		return nil
 	}
 	for id, by := range p.holds.holders {
-		for serial, h := range by.running {
+		for serial, h := range by.running.m {
 			at, _ := p.find(h.id)
 			s := at.slot()
 			all = append(all, Hold{id, serial, h.state, h.id, t.prefixes.nameOf(at.seg, s), t.rules.at(s.rule.number()), h.Units, time.Duration(max(0, now-h.At))})
@@ -72,7 +72,7 @@ func (t *Table) ImportHolds(partition int, now int64, all []Hold) {
 
 func (t *Table) importHold(p *partition, now int64, h *Hold) {
 	by := t.holder(p, now, h.Holder)
-	had, known := by.running[h.Serial]
+	had, known := by.running.m[h.Serial]
 	if known && (had.state > h.State || had.state == h.State && had.Units >= h.Units) || by.hasSettled(h.Serial) {
 		return
 	}
@@ -139,7 +139,7 @@ func (t *Table) differs(p *partition, now int64, holder uint64, s HoldSum) bool 
 		by.forgetSettled(now)
 	}
 	var sum uint64
-	for serial, h := range by.running {
+	for serial, h := range by.running.m {
 		if h.state == Doubtful {
 			return true
 		}
@@ -186,7 +186,7 @@ func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
 		}
 	}
 	by := t.holder(p, now, holder)
-	for serial, h := range by.running {
+	for serial, h := range by.running.m {
 		if serial <= list.Last && !listed[serial] {
 			t.strike(p, by, serial, &h)
 			t.struck.Add(1)
@@ -228,7 +228,7 @@ func (t *Table) tend(p *partition, now int64, silence Silence) {
 			t.abandon(p, by, before)
 		}
 		remembers := len(by.settled[0])+len(by.settled[1]) > 0 && now-max(heard, by.turned) < int64(2*RepeatSettle)
-		if len(by.running) == 0 && !remembers {
+		if len(by.running.m) == 0 && !remembers {
 			delete(p.holds.holders, id)
 		}
 	}
@@ -243,7 +243,7 @@ func (t *Table) tend(p *partition, now int64, silence Silence) {
 
 // abandon ends the holds that began before that time. To ask for a later one was a sign of life.
 func (t *Table) abandon(p *partition, by *holder, before int64) {
-	for serial, h := range by.running {
+	for serial, h := range by.running.m {
 		if h.At <= before {
 			t.strike(p, by, serial, &h)
 			t.abandoned.Add(1)
@@ -263,7 +263,7 @@ func (t *Table) HoldsOf(partition int, now int64, id ID) (all []Hold) {
 		return nil
 	}
 	for holder, by := range p.holds.holders {
-		for serial, h := range by.running {
+		for serial, h := range by.running.m {
 			if h.id == id {
 				all = append(all, Hold{Holder: holder, Serial: serial, State: h.state, Units: h.Units, Age: time.Duration(max(0, now-h.At))})
 			}

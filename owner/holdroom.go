@@ -1,8 +1,6 @@
 package owner
 
 import (
-	"maps"
-
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -65,24 +63,11 @@ func (m *memory) freeForHolds() int64 {
 }
 
 func (t *Table) admitsHold(p *partition, id ID) bool {
-	return t.HasRoomForHold(p.holds.sums[id].holds, holdBytes)
+	return t.HasRoomForHold(p.holds.sums.m[id].holds, holdBytes)
 }
 
 // denyHold makes v the denial of a hold for which there is no room. It is not an error, because an error
 // would leave the decision to on_failure.
 func denyHold(v *limit.Verdict) {
 	v.Allowed, v.Reason, v.Delay = false, limit.TooManyHolds, 0
-}
-
-// shrunk returns m, or a smaller copy once m has lost half of the most entries that it has had. A map never
-// gives memory back by itself. A loop over m may go on: it sees each remaining entry as before.
-func shrunk[K comparable, V any](m map[K]V, most *int) map[K]V {
-	const small = 64
-	if *most < small || len(m) > *most/2 {
-		return m
-	}
-	*most = len(m)
-	smaller := make(map[K]V, len(m))
-	maps.Copy(smaller, m)
-	return smaller
 }

@@ -10,20 +10,18 @@ import (
 // holds are the holds of a partition's counters. Each of these counters has a slot, which stays while it has any.
 type holds struct {
 	holders map[uint64]*holder
-	sums    map[ID]heldSum
+	sums    shrinkingMap[ID, heldSum]
 	due     int64 // no hold fades before this time
 	rested  int64 // holds do not fade again before this time; see restAfterFading
 	since   int64 // some have come from other nodes: their holders have had no chance to speak before
 
-	mostSums    int   // see shrunk
 	bytes       int64 // that all of this counts toward the table's memory
 	holderBytes int64 // the part of bytes that countHolders has counted
 }
 
 // holder has the holds of one run of a node, by serial. Its maps have no pointers.
 type holder struct {
-	running     map[uint64]hold
-	mostRunning int // see shrunk
+	running shrinkingMap[uint64, hold]
 	// settled has holds that have ended, so that a second Settle charges nothing, and no late message brings them
 	// back. The latest are in the first map. See forgetSettled.
 	settled    [2]serials
@@ -65,9 +63,9 @@ func (sum heldSum) carried(rule *algorithm.Rule, h algorithm.Held) algorithm.Hel
 // noteMovedWindow records that a change of the rule has moved the window of a counter.
 func (p *partition) noteMovedWindow(id ID, now int64) {
 	if p.isHeld(id) {
-		sum := p.holds.sums[id]
+		sum := p.holds.sums.m[id]
 		sum.moved = now
-		p.holds.sums[id] = sum
+		p.holds.sums.m[id] = sum
 	}
 }
 
@@ -84,7 +82,7 @@ func (p *partition) inUse(id ID) int64 {
 	if p.holds == nil {
 		return 0
 	}
-	return p.holds.sums[id].units
+	return p.holds.sums.m[id].units
 }
 
 // inUseByOthers is like inUse, but leaves out the call's own hold. A look can arrive after the owner has granted that
@@ -94,7 +92,7 @@ func (p *partition) inUseByOthers(c *Call) int64 {
 	if units == 0 || p.holds.holders[c.Hold.Holder] == nil {
 		return units
 	}
-	own, found := p.holds.holders[c.Hold.Holder].running[c.Hold.Serial]
+	own, found := p.holds.holders[c.Hold.Holder].running.m[c.Hold.Serial]
 	if found && own.id == c.ID {
 		return max(0, units-own.counts())
 	}
@@ -105,11 +103,11 @@ func (p *partition) inUseByOthers(c *Call) int64 {
 func (t *Table) holder(p *partition, now int64, id uint64) *holder {
 	if p.holds == nil {
 		t.withHolds.Add(1)
-		p.holds = &holds{holders: map[uint64]*holder{}, sums: map[ID]heldSum{}, due: math.MaxInt64}
+		p.holds = &holds{holders: map[uint64]*holder{}, due: math.MaxInt64}
 	}
 	by := p.holds.holders[id]
 	if by == nil {
-		by = &holder{running: map[uint64]hold{}, turned: now}
+		by = &holder{turned: now}
 		p.holds.holders[id] = by
 	}
 	return by
@@ -146,31 +144,27 @@ func (s serials) all(yield func(uint64) bool) {
 
 // enter adds a hold that by does not have.
 func (t *Table) enter(p *partition, by *holder, serial uint64, h hold) {
-	by.running[serial] = h
-	sum := p.holds.sums[h.id]
+	by.running.set(serial, h)
+	sum := p.holds.sums.m[h.id]
 	t.countHolds(p, bytesOfHold(sum.holds))
 	sum.units = min(sum.units+h.counts(), math.MaxInt64/2)
 	sum.holds++
-	p.holds.sums[h.id] = sum
+	p.holds.sums.set(h.id, sum)
 	if h.state == Running {
 		p.holds.due = min(p.holds.due, h.Until)
 	}
-	by.mostRunning = max(by.mostRunning, len(by.running))
-	p.holds.mostSums = max(p.holds.mostSums, len(p.holds.sums))
 }
 
 // strike removes a hold that by has.
 func (t *Table) strike(p *partition, by *holder, serial uint64, h *hold) {
-	delete(by.running, serial)
-	by.running = shrunk(by.running, &by.mostRunning)
-	sum := p.holds.sums[h.id]
+	by.running.delete(serial)
+	sum := p.holds.sums.m[h.id]
 	sum.units = max(0, sum.units-h.counts())
 	sum.holds--
 	if sum.holds > 0 {
-		p.holds.sums[h.id] = sum
+		p.holds.sums.m[h.id] = sum
 	} else {
-		delete(p.holds.sums, h.id)
-		p.holds.sums = shrunk(p.holds.sums, &p.holds.mostSums)
+		p.holds.sums.delete(h.id)
 	}
 	t.countHolds(p, -bytesOfHold(sum.holds))
 }
@@ -178,7 +172,7 @@ func (t *Table) strike(p *partition, by *holder, serial uint64, h *hold) {
 // undoHold is for a call of a group that fails after it was taken.
 func (t *Table) undoHold(p *partition, now int64, c *Call) {
 	by := t.holder(p, now, c.Hold.Holder)
-	if h, known := by.running[c.Hold.Serial]; known {
+	if h, known := by.running.m[c.Hold.Serial]; known {
 		t.strike(p, by, c.Hold.Serial, &h)
 	}
 }
@@ -197,10 +191,10 @@ func (hs *holds) len() (n int64) {
 		return 0
 	}
 	for _, by := range hs.holders {
-		n += int64(len(by.running))
+		n += int64(len(by.running.m))
 	}
 	return n
 }
 
 // isHeld reports whether a counter has holds, also such that have lapsed.
-func (p *partition) isHeld(id ID) bool { return p.holds != nil && p.holds.sums[id].holds > 0 }
+func (p *partition) isHeld(id ID) bool { return p.holds != nil && p.holds.sums.m[id].holds > 0 }

@@ -93,7 +93,7 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	if old := t.rules.at(s.rule.number()); l.region && old.Algorithm == c.Rule.Algorithm && old.Window == c.Rule.Window && v.Remaining > ls.held() {
 		t.carry(p, s, now, c.Rule) // no check of this region may come to do it
 	}
-	passesWaiters := !l.region && p.claims[c.ID] != nil
+	passesWaiters := !l.region && p.claims.m[c.ID] != nil
 	if t.rules.at(s.rule.number()).ID() == c.Rule.ID() && !passesWaiters { // under another rule, it might not fit when it is spent
 		l.right += ls.more(l, c.Rule, r, max(0, v.Remaining-t.tallies().unreported(p, now, c.ID)))
 	}

@@ -83,7 +83,7 @@ func (t *Table) enterUnits(p *partition, s *slot, now, at int64, line Line, unit
 	if s.line() != branched {
 		return
 	}
-	b := p.branchings[s.id]
+	b := p.branchings.m[s.id]
 	b.own = p.ownLine(s)
 	if line != noLine && units.Total() > 0 {
 		x := b.branchOf(line)
@@ -107,10 +107,10 @@ func (t *Table) enterRefund(p *partition, s *slot, now int64, c *Call, before al
 	if s.line() != branched {
 		return
 	}
-	b := p.branchings[s.id]
+	b := p.branchings.m[s.id]
 	b.own = p.ownLine(s)
 	if t.marksReset(c) {
-		mark := p.marks[s.id]
+		mark := p.marks.m[s.id]
 		b.refund(now, mark.Peak, mark.Peak, mark.Until)
 	} else {
 		whole := p.state(s, b.rule)

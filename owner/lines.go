@@ -85,7 +85,7 @@ func (p *partition) lineFor(rule *algorithm.Rule) Line {
 func (p *partition) ownLine(s *slot) Line {
 	line := s.line()
 	if line == branched {
-		line = p.branchings[s.id].own
+		line = p.branchings.m[s.id].own
 	}
 	if p.apart || line == noLine {
 		return p.line

@@ -25,37 +25,32 @@ type marking struct {
 
 // mark returns the mark of a counter, or the zero Mark.
 func (p *partition) mark(id ID, now int64) algorithm.Mark {
-	if m := p.marks[id]; !m.Gone(now) {
+	if m := p.marks.m[id]; !m.Gone(now) {
 		return m
 	}
 	return algorithm.Mark{}
 }
 
 func (t *Table) setMark(p *partition, id ID, m algorithm.Mark) {
-	if p.marks == nil {
-		p.marks = map[ID]algorithm.Mark{}
-	}
-	before := len(p.marks)
-	p.marks[id] = m
-	p.mostMarks = max(p.mostMarks, len(p.marks))
-	t.countMarks(p, len(p.marks)-before)
+	before := len(p.marks.m)
+	p.marks.set(id, m)
+	t.countMarks(p, len(p.marks.m)-before)
 }
 
 func (t *Table) dropMark(p *partition, at place) {
 	id := at.slot().id
-	if _, marked := p.marks[id]; !marked {
+	if _, marked := p.marks.m[id]; !marked {
 		return
 	}
 	t.releaseTombstone(p, at)
-	delete(p.marks, id)
-	p.marks = shrunk(p.marks, &p.mostMarks)
+	p.marks.delete(id)
 	t.countMarks(p, -1)
 }
 
 func (t *Table) dropMarks(p *partition) {
-	t.countMarks(p, -len(p.marks))
+	t.countMarks(p, -len(p.marks.m))
 	t.countTombstoneBytes(p, -p.tombstoneBytes)
-	p.marks, p.mostMarks = nil, 0
+	p.marks.clear()
 }
 
 func (t *Table) countMarks(p *partition, more int) {
@@ -68,7 +63,7 @@ func (t *Table) countMarks(p *partition, more int) {
 // mayMark reports whether there is room for the mark of a refund. No mark is dropped to make room, because its
 // copies would then take later charges for refunded.
 func (t *Table) mayMark(p *partition, c *Call) bool {
-	if _, marked := p.marks[c.ID]; marked {
+	if _, marked := p.marks.m[c.ID]; marked {
 		return true
 	}
 	room := t.memory.max / markShare
@@ -109,9 +104,9 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 		if fullUntil > until && t.keepAsTombstone(p, s) {
 			until = fullUntil
 		}
-		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, until))
+		t.setMark(p, s.id, p.marks.m[s.id].AddReset(now, units, until))
 	case returned > 0 && !t.marking.off && !c.keepsCopies && t.mayMark(p, c):
-		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
+		t.setMark(p, s.id, p.marks.m[s.id].Add(now, returned, used+excess, freshAt))
 	}
 	t.enterRefund(p, s, now, c, before, freshAt)
 }
@@ -120,7 +115,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 // at which such a copy expires.
 // A copy counts lent units as used, even if they have since been returned.
 func (p *partition) highestCopy(id ID, rule *algorithm.Rule, state algorithm.State, now, lent int64) (excess, freshAt int64) {
-	excess = max(lent, min(p.pastLoans[id].most(now), rule.Capacity()))
+	excess = max(lent, min(p.pastLoans.m[id].most(now), rule.Capacity()))
 	switch {
 	case excess == 0:
 		return 0, rule.FreshAt(state)
@@ -156,5 +151,5 @@ func (t *Table) HasMarks(partition int) bool {
 	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.marks) > 0
+	return len(p.marks.m) > 0
 }

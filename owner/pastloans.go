@@ -45,36 +45,31 @@ func (t *Table) noteLoans(p *partition, id ID, rule *algorithm.Rule, now, lent i
 	if lent == 0 || t.marking.off {
 		return
 	}
-	past, found := p.pastLoans[id]
+	past, found := p.pastLoans.m[id]
 	if !found && !p.memory.reserve(pastLoanBytes, withinBound) {
 		return
 	}
-	if p.pastLoans == nil {
-		p.pastLoans = map[ID]pastLoans{}
-	}
 	// The loan lasts up to HeirHolds, a replica may hold it just as long, and the charge then counts for two windows.
 	lasts := 2 * (rule.HeirHolds() + min(rule.Cycle(), limit.MaxWindow/2))
-	p.pastLoans[id] = past.add(now, lentAmount{lent, now + int64(lasts)})
-	p.mostPastLoans = max(p.mostPastLoans, len(p.pastLoans))
+	p.pastLoans.set(id, past.add(now, lentAmount{lent, now + int64(lasts)}))
 }
 
 // expirePastLoans forgets the loans of a counter if no copy can count them any more.
 func (t *Table) expirePastLoans(p *partition, id ID, now int64) {
-	if p.pastLoans != nil && p.pastLoans[id].most(now) == 0 {
+	if p.pastLoans.m != nil && p.pastLoans.m[id].most(now) == 0 {
 		t.dropPastLoans(p, id)
 	}
 }
 
 func (t *Table) dropPastLoans(p *partition, id ID) {
-	if _, found := p.pastLoans[id]; !found {
+	if _, found := p.pastLoans.m[id]; !found {
 		return
 	}
-	delete(p.pastLoans, id)
-	p.pastLoans = shrunk(p.pastLoans, &p.mostPastLoans)
+	p.pastLoans.delete(id)
 	p.memory.add(-pastLoanBytes)
 }
 
 func (t *Table) dropAllPastLoans(p *partition) {
-	p.memory.add(-pastLoanBytes * int64(len(p.pastLoans)))
-	p.pastLoans, p.mostPastLoans = nil, 0
+	p.memory.add(-pastLoanBytes * int64(len(p.pastLoans.m)))
+	p.pastLoans.clear()
 }

@@ -8,7 +8,7 @@ import (
 // reserve answers a Take that holds its cost, or the Peek before it. To ask twice takes once.
 func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
-	had, known := by.running[c.Hold.Serial]
+	had, known := by.running.m[c.Hold.Serial]
 	look := Call{ID: c.ID, Charge: algorithm.Charge{Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}}
 	look.precedesTake = c.wantsQuota()
 	at, found := p.find(c.ID)

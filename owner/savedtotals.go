@@ -5,14 +5,8 @@ import "github.com/ringlimit/ringlimit/internal/algorithm"
 // A calendar counter saves its total in its own slot, as an [algorithm.PackedPeriod]. The rare total that does not fit
 // spills into a map: one with a huge count, or one whose period no longer lines up with the counter's.
 
-// totalBytes is the size of an entry of spilledTotals.byCounter, in a map that has just grown.
+// totalBytes is the size of an entry of partition.totals, in a map that has just grown.
 const totalBytes = 112
-
-// spilledTotals are the totals of a partition's counters that are not in their slots.
-type spilledTotals struct {
-	byCounter map[ID]algorithm.Total
-	most      int // see shrunk
-}
 
 // period returns the words of a slot whose rule has totals.
 func (s *slot) period() *algorithm.PackedPeriod { return (*algorithm.PackedPeriod)(&s.words) }
@@ -23,7 +17,7 @@ func (p *partition) savedTotal(s *slot) algorithm.Total {
 	if total.Exists() {
 		return total
 	}
-	return p.totals.byCounter[s.id]
+	return p.totals.m[s.id]
 }
 
 // setTotal replaces a counter's saved total. The counter's rule must have totals.
@@ -56,27 +50,16 @@ func (p *partition) packPeriod(s *slot, state *algorithm.State, total algorithm.
 
 // setSpilledTotal replaces a counter's entry in the map. The bound on memory does not apply, as the counter exists.
 func (p *partition) setSpilledTotal(id ID, total algorithm.Total) {
-	ts := &p.totals
-	before := len(ts.byCounter)
-	switch {
-	case !total.Exists() && before == 0:
-		return
-	case !total.Exists():
-		delete(ts.byCounter, id)
-		ts.byCounter = shrunk(ts.byCounter, &ts.most)
-	case ts.byCounter == nil:
-		ts.byCounter = map[ID]algorithm.Total{id: total}
-	default:
-		ts.byCounter[id] = total
+	before := len(p.totals.m)
+	if total.Exists() {
+		p.totals.set(id, total)
+	} else if before > 0 {
+		p.totals.delete(id)
 	}
-	ts.most = max(ts.most, len(ts.byCounter))
-	more := len(ts.byCounter) - before
-	if more != 0 {
-		p.memory.add(int64(more) * totalBytes)
-	}
+	p.memory.add(int64(len(p.totals.m)-before) * totalBytes)
 }
 
 func (p *partition) dropSpilledTotals() {
-	p.memory.add(-int64(len(p.totals.byCounter)) * totalBytes)
-	p.totals = spilledTotals{}
+	p.memory.add(-int64(len(p.totals.m)) * totalBytes)
+	p.totals.clear()
 }

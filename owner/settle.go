@@ -16,7 +16,7 @@ import (
 // its counter, because a flood can cause any number of such holds.
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
 	by := t.holder(p, now, c.Hold.Holder)
-	h, known := by.running[c.Hold.Serial]
+	h, known := by.running.m[c.Hold.Serial]
 	first := known || !by.hasSettled(c.Hold.Serial)
 	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {
 		s, err := t.slotFor(p, now, c, withinMargin)
@@ -43,7 +43,7 @@ func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) erro
 // chargeHold charges what a Settle has cost. If the hold is not known, h is zero.
 func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, known bool) {
 	if known {
-		h.Held = p.holds.sums[h.id].carried(t.rules.at(s.rule.number()), h.Held)
+		h.Held = p.holds.sums.m[h.id].carried(t.rules.at(s.rule.number()), h.Held)
 	}
 	t.settleEnded(p, s, now, c, h.Held)
 	held, cost := h.Held, c.Cost
@@ -85,7 +85,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	p.holds.rested = now + int64(restAfterFading(p.holds.len()))
 	var shared []sharedHold
 	for id, by := range p.holds.holders {
-		for serial, h := range by.running {
+		for serial, h := range by.running.m {
 			if h.state != Running { // a doubtful hold may have been refused
 				continue
 			}
@@ -99,7 +99,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 				continue
 			}
 			p.holds.fade(now, rule, state, &h)
-			by.running[serial] = h
+			by.running.m[serial] = h
 		}
 	}
 
@@ -108,13 +108,13 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	states := map[ID]algorithm.State{}
 	for _, next := range shared {
 		by := p.holds.holders[next.holder]
-		h := by.running[next.serial]
+		h := by.running.m[next.serial]
 		rule, state := t.counterOf(p, &h)
 		if later, seen := states[h.id]; seen {
 			state = later
 		}
 		states[h.id] = p.holds.fade(now, rule, state, &h)
-		by.running[next.serial] = h
+		by.running.m[next.serial] = h
 	}
 }
 
@@ -135,7 +135,7 @@ func (t *Table) counterOf(p *partition, h *hold) (*algorithm.Rule, algorithm.Sta
 // fade updates one hold and its counter's sum, and returns the state from [algorithm.Rule.Fade]. A hold that no longer
 // counts becomes Lapsed.
 func (hs *holds) fade(now int64, rule *algorithm.Rule, state algorithm.State, h *hold) algorithm.State {
-	sum := hs.sums[h.id]
+	sum := hs.sums.m[h.id]
 	counted := h.counts()
 	state, h.Held = rule.Fade(state, now, sum.carried(rule, h.Held))
 	if h.Counts() == 0 {
@@ -144,6 +144,6 @@ func (hs *holds) fade(now int64, rule *algorithm.Rule, state algorithm.State, h 
 		hs.due = min(hs.due, h.Until)
 	}
 	sum.units = max(0, sum.units-counted+h.counts())
-	hs.sums[h.id] = sum
+	hs.sums.m[h.id] = sum
 	return state
 }

@@ -159,7 +159,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 		return false
 	}
 	hasTotal := t.sweepTotal(p, at, now)
-	if m, marked := p.marks[s.id]; marked && m.Gone(now) {
+	if m, marked := p.marks.m[s.id]; marked && m.Gone(now) {
 		t.dropMark(p, at)
 	}
 	t.sweepBranching(p, s, now)
@@ -176,7 +176,7 @@ func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
 // isFresh reports whether a counter equals a fresh one and has no mark.
 func (t *Table) isFresh(p *partition, s *slot, now int64) bool {
 	rule := t.rules.at(s.rule.number())
-	return rule.FreshAt(p.state(s, rule)) <= now && p.marks[s.id].Gone(now)
+	return rule.FreshAt(p.state(s, rule)) <= now && p.marks.m[s.id].Gone(now)
 }
 
 // keepsEnded reports whether a fresh counter stays, in case it moves to a node whose clock is behind.

@@ -138,7 +138,7 @@ func (t *Table) SetPhase(p int, ph Phase) {
 	}
 	t.noteIntact(pt, ph)
 	t.moveClaims(pt, ph)
-	if ph == Holding && len(pt.reports.byCounter) > 0 {
+	if ph == Holding && len(pt.reports.byCounter.m) > 0 {
 		pt.reports.renew(t.now())
 	}
 	pt.phase = ph

@@ -23,7 +23,7 @@ func (t *Table) latestTotal(p *partition, s *slot, endedBy int64) algorithm.Tota
 	if !t.hasTotals(rule) {
 		return algorithm.Total{}
 	}
-	return p.savedTotal(s).Merge(rule.EndedTotal(p.state(s, rule), p.marks[s.id], endedBy))
+	return p.savedTotal(s).Merge(rule.EndedTotal(p.state(s, rule), p.marks.m[s.id], endedBy))
 }
 
 // saveTotal must be called before a counter's state or mark changes, because they may be those of an ended period.
@@ -58,7 +58,7 @@ func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
 	if total.Exists() && t.memory.tight() && (total.Used == 0 || !mayBeBilled(t.prefixes.nameOf(at.seg, s))) {
 		total = algorithm.Total{}
 	}
-	_, isMarked := p.marks[s.id] // the sweep is about to drop the mark
+	_, isMarked := p.marks.m[s.id] // the sweep is about to drop the mark
 	if isMarked || p.savedTotal(s).Exists() {
 		p.setTotal(s, total)
 	}

@@ -244,7 +244,7 @@ func TestATotalTakesNoMemory(t *testing.T) {
 	b := newBilledCounter(t, spec, date(time.March, 20))
 	expectInSlot := func(when string, used int64) {
 		t.Helper()
-		spilled := len(b.table.partitions[0].totals.byCounter)
+		spilled := len(b.table.partitions[0].totals.m)
 		if b.total().Used != used || spilled > 0 {
 			t.Fatalf("%s: the total is %d, want %d; %d totals are outside their slots", when, b.total().Used, used, spilled)
 		}
