@@ -65,7 +65,6 @@ func (r *round) deniedSinceMove(k int) bool {
 		return false
 	}
 	moved := r.calls[k] // it may still have the place that its counter had before the move
-	moved.ID = r.router.cfg.Place.ID(moved.Counter)
-	moved.Partition, _ = r.router.routes.Load().locate(moved.ID.Hi)
+	r.router.ownerOf(r.router.routes.Load(), &moved)
 	return r.router.deniedByCarried(r.now, &moved, &r.results[k].Verdict)
 }

@@ -12,9 +12,7 @@ import (
 // denials, which may have missed a refund. That suits only a call that would be refused in any case.
 func (r *Router) Recall(c *owner.Call, stale bool, v *limit.Verdict) bool {
 	now, t := r.cfg.Now(), r.routes.Load()
-	c.ID = r.cfg.Place.ID(c.Counter)
-	var to int
-	c.Partition, to = t.locate(c.ID.Hi)
+	to := r.ownerOf(t, c)
 	own := to != none && to == t.self
 	// A counter alone does not show what is held, or what can be borrowed from other regions.
 	counted := c.Rule.Algorithm != limit.Concurrency && c.Rule.Scope != limit.ScopeGlobal

@@ -177,10 +177,7 @@ func (r *round) prepare(k int) {
 	if s.anew {
 		s.anew, s.hinted, s.rules = false, false, false
 		s.routes = r.router.routes.Load()
-		c.ID = r.router.cfg.Place.ID(c.Counter)
-		var to int
-		c.Partition, to = s.routes.locate(c.ID.Hi)
-		s.leadTo(to)
+		s.leadTo(r.router.ownerOf(s.routes, c))
 	}
 	if r.refused && c.Mode != algorithm.Peek {
 		c.Mode, c.Joined = algorithm.Peek, false

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -184,10 +185,7 @@ func (t *Table) wake(p *partition, a *account, at int64) {
 		return
 	}
 	p.nextAccount.Store(a.next)
-	select {
-	case t.borrowing.sooner <- struct{}{}:
-	default:
-	}
+	timing.Signal(t.borrowing.sooner)
 }
 
 // BorrowSooner receives when Borrowings is to be called before the time that it has returned.

@@ -3,6 +3,7 @@ package owner
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -96,10 +97,7 @@ func (p *partition) fits(id ID, name int) bool {
 // new counter's segment, a few at a time, and asks the sweep to do the same
 // everywhere.
 func (t *Table) reclaim(p *partition, id ID, now int64) bool {
-	select {
-	case t.pressed <- struct{}{}:
-	default:
-	}
+	timing.Signal(t.pressed)
 	s := p.segment(id.Lo)
 	if now < p.fullUntil || s == nil {
 		return false

@@ -289,27 +289,14 @@ func (d *frameDecider) rule(r *record) (*algorithm.Rule, error) {
 	if rule := d.brought[r.rule]; rule != nil {
 		return rule, nil
 	}
-	rule, err := ruleOf(r)
-	if err != nil {
-		return nil, err
+	rule, err := algorithm.ParseRule(r.body)
+	if err != nil || rule.ID() != r.rule { // another name for it would count it twice
+		return nil, forward.ErrRejected
 	}
 	if d.brought == nil || len(d.brought) == maxBrought {
 		d.brought = map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	d.brought[r.rule] = rule
-	return rule, nil
-}
-
-// ruleOf reads the record's body.
-func ruleOf(r *record) (*algorithm.Rule, error) {
-	spec, err := algorithm.ParseSpec(r.body)
-	if err != nil {
-		return nil, forward.ErrRejected
-	}
-	rule, err := algorithm.NewRule(spec)
-	if err != nil || rule.ID() != r.rule {
-		return nil, forward.ErrRejected // another name for it would count it twice
-	}
 	return rule, nil
 }
 

@@ -33,10 +33,7 @@ func (c *conn) Ask(calls []owner.Call, rules bool, deadline int64, to *batch.Inb
 	defer e.Leave()
 	refused := false
 	for from := 0; from < len(calls); {
-		end := from + 1
-		for end < len(calls) && calls[end].Joined {
-			end++
-		}
+		end := owner.GroupEnd(calls, from)
 		if err := c.add(&e, calls[from:end], rules, to, first+from); err != nil {
 			refused = true
 			for i := from; i < end; i++ {

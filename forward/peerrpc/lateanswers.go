@@ -5,6 +5,7 @@ import (
 	"math"
 	"sync"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -144,12 +145,7 @@ func (l *lateAnswers) postLone() bool {
 	return true
 }
 
-func (l *lateAnswers) signal() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
-}
+func (l *lateAnswers) signal() { timing.Signal(l.wake) }
 
 // take returns what is to be sent, in exchange for empty room for what comes next.
 func (l *lateAnswers) take(room []lateResult) []lateResult {

@@ -244,9 +244,7 @@ func (p *parser) learn(specs []byte) error {
 		}
 		rule, known := p.specs[string(text)]
 		if !known {
-			if spec, err := algorithm.ParseSpec(text); err == nil {
-				rule, _ = algorithm.NewRule(spec)
-			}
+			rule, _ = algorithm.ParseRule(text)
 			p.specs[string(text)] = rule
 		}
 		if rule != nil {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -67,12 +68,7 @@ func (s *syncer) add(w waiter) bool {
 }
 
 // signal makes run take another step.
-func (s *syncer) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *syncer) signal() { timing.Signal(s.wake) }
 
 // open has answers wait again, unless the write for which they were given up still hangs.
 func (s *syncer) open() {

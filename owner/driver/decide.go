@@ -5,6 +5,7 @@ import (
 	"runtime"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -156,7 +157,7 @@ func (d *Driver) wake(p int) {
 	case transfer.Now:
 		d.core.ReplicateUrgent(now)
 	case transfer.Later:
-		signal(d.charged)
+		timing.Signal(d.charged)
 	}
 }
 
@@ -183,11 +184,11 @@ const crowdedAt = 4
 func (d *Driver) replicate(due transfer.Due) {
 	switch {
 	case due == transfer.Now && d.late.unconfirmed.Load() >= crowdedAt:
-		signal(d.urgent)
+		timing.Signal(d.urgent)
 	case due == transfer.Now:
 		d.event(d.core.ReplicateUrgent) // waking Run would cost more than it saves
 	case due == transfer.Later:
-		signal(d.charged)
+		timing.Signal(d.charged)
 	}
 }
 

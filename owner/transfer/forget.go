@@ -64,13 +64,10 @@ func (c *Core) forget() {
 	for i := range c.view.members {
 		if m := &c.view.members[i]; long(*m) {
 			c.detach(m.ID)
-		}
-	}
-	if n := len(c.view.members); n > 0 {
-		if c.view.members = slices.DeleteFunc(c.view.members, long); len(c.view.members) < n {
 			c.view.records = nil
 		}
 	}
+	c.view.members = slices.DeleteFunc(c.view.members, long)
 }
 
 // detach forgets what the partitions remember of a node. It forgets this one as well, so that

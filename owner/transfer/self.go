@@ -1,6 +1,10 @@
 package transfer
 
-import "github.com/ringlimit/ringlimit/membership"
+import (
+	"slices"
+
+	"github.com/ringlimit/ringlimit/membership"
+)
 
 // A node that is declared dead so often within that time waits before it serves
 // again, each time twice as long, or its counters would never rest.
@@ -23,14 +27,7 @@ type damping struct {
 }
 
 // Found says that another node serves that owns partitions: this one joins it.
-func (c *Core) Found() bool {
-	for i := range c.view.members {
-		if m := &c.view.members[i]; m.ID != c.cfg.Self.ID && m.owns() && !m.gone(c.now) {
-			return true
-		}
-	}
-	return false
-}
+func (c *Core) Found() bool { return c.firstOtherOwner() != "" }
 
 // Exchange is the event that this node is to begin beside these members, if nobody serves.
 // Whom it does not know by then, it does not ask for counters. So it asks everybody at once
@@ -131,13 +128,8 @@ func (c *Core) damped(s membership.State) membership.State {
 		return s
 	}
 	d.latest = c.now
-	recent := d.deaths[:0]
-	for _, at := range d.deaths {
-		if c.now-at < deathSpan {
-			recent = append(recent, at)
-		}
-	}
-	d.deaths = append(recent, c.now)
+	d.deaths = slices.DeleteFunc(d.deaths, func(at int64) bool { return c.now-at >= deathSpan })
+	d.deaths = append(d.deaths, c.now)
 	if len(d.deaths) < deathsToHold || s != membership.Serving || c.standIn.stopping {
 		return s
 	}

@@ -21,25 +21,16 @@ func (c *Core) chooseWitnesses() witnesses {
 	if c.cfg.SplitWait == 0 {
 		return anyMember
 	}
-	owners, withoutZone := 0, 0
-	zones := map[string]bool{}
+	var living census
 	for i := range c.view.members {
-		m := &c.view.members[i]
-		if !m.mayHold() || m.gone(c.now) {
-			continue
-		}
-		owners++
-		zone := c.zoneOf(m.ID)
-		if zone == "" {
-			withoutZone++
-		} else {
-			zones[zone] = true
+		if m := &c.view.members[i]; m.mayHold() && !m.gone(c.now) {
+			living.add(c.zoneOf(m.ID))
 		}
 	}
 	switch {
-	case len(zones)+withoutZone >= 3:
+	case len(living.zones)+living.withoutZone >= 3:
 		return ownerInOtherZone
-	case owners >= 3:
+	case living.owners >= 3:
 		return anyOwner
 	}
 	return anyMember

@@ -119,11 +119,7 @@ func (d *decoder) read(id algorithm.RuleID, data []byte) *algorithm.Rule {
 	if rule := d.known.Rule(id); rule != nil {
 		return rule
 	}
-	spec, err := algorithm.ParseSpec(data)
-	if err != nil {
-		return nil
-	}
-	rule, err := algorithm.NewRule(spec)
+	rule, err := algorithm.ParseRule(data)
 	if err != nil {
 		return nil
 	}

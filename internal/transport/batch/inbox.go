@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -82,12 +83,7 @@ func (b *Inbox) Ring() {
 	}
 }
 
-func (b *Inbox) wake() {
-	select {
-	case b.bell <- struct{}{}:
-	default:
-	}
-}
+func (b *Inbox) wake() { timing.Signal(b.bell) }
 
 // Rung receives after a Ring, and perhaps after one that was for an earlier caller.
 func (b *Inbox) Rung() <-chan struct{} { return b.bell }

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
 const (
@@ -84,12 +86,7 @@ func (k *Keeper) Run(ctx context.Context, attempt func(context.Context) (stood b
 }
 
 // Hurry cuts a pause short: the other side is known to be there.
-func (k *Keeper) Hurry() {
-	select {
-	case k.hurry <- struct{}{}:
-	default:
-	}
-}
+func (k *Keeper) Hurry() { timing.Signal(k.hurry) }
 
 // Heard is for an attempt that has had an answer: if the same goes wrong after that, it is
 // logged anew.
