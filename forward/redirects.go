@@ -32,11 +32,7 @@ func (t *routes) inheritRedirects(previous *routes) {
 		if at == 0 {
 			continue
 		}
-		var to membership.NodeID
-		if i := old.to.Load(); i != none {
-			to = previous.ring.Nodes()[i]
-		}
-		t.noteRedirect(partition, to, at)
+		t.noteRedirect(partition, previous.ring.Node(int(old.to.Load())), at)
 	}
 }
 
@@ -56,9 +52,6 @@ func (r *Router) RedirectedTo(partition int) (id membership.NodeID, ok bool) {
 	if !t.redirects.recent(partition, r.cfg.Now()) {
 		return "", false
 	}
-	i := t.redirects[partition].to.Load()
-	if i == none {
-		return "", false
-	}
-	return t.ring.Nodes()[i], true
+	id = t.ring.Node(int(t.redirects[partition].to.Load()))
+	return id, id != ""
 }

@@ -195,7 +195,7 @@ func (c *Core) ownersOfHolds() map[membership.NodeID]bool {
 		owners[c.view.owner(p)] = true
 		for _, former := range c.formerRings {
 			if c.now < former.until {
-				owners[ownerIn(former.ring, p)] = true // it decides until the handoff
+				owners[former.ring.OwnerID(p)] = true // it decides until the handoff
 			}
 		}
 		if c.owns(p) {

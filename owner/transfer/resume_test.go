@@ -32,7 +32,7 @@ func TestAResumedNodeNamesItsReplacement(t *testing.T) {
 	p.resumeAfter(8 * time.Second)
 	others := ringOf([]membership.NodeID{"b", "c"})
 	for _, i := range mine {
-		p.wantRoute(i, Elsewhere, ownerIn(others, i))
+		p.wantRoute(i, Elsewhere, others.OwnerID(i))
 	}
 	p.hear("b", &HeartbeatReply{At: p.now})
 	for _, i := range mine {
@@ -77,7 +77,7 @@ func TestAnIsolatedNodeNamesOnlyAReplacementThatItReaches(t *testing.T) {
 			p.wantRoute(i, Elsewhere, "")
 		}
 	}
-	replacement := ownerIn(ringOf([]membership.NodeID{"b", "c"}), i)
+	replacement := ringOf([]membership.NodeID{"b", "c"}).OwnerID(i)
 	p.hear(replacement, &ProbeReply{})
 	p.wantRoute(i, Elsewhere, replacement)
 }

@@ -187,11 +187,4 @@ func (v *view) rebuild(make func([]membership.NodeID) *ring.Ring, now int64) boo
 }
 
 // owner is who should hold the partition; empty when nobody serves.
-func (v *view) owner(p int) membership.NodeID { return ownerIn(v.ring, p) }
-
-func ownerIn(r *ring.Ring, p int) membership.NodeID {
-	if i := r.Owner(p); i >= 0 {
-		return r.Nodes()[i]
-	}
-	return ""
-}
+func (v *view) owner(p int) membership.NodeID { return v.ring.OwnerID(p) }

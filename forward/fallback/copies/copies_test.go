@@ -48,11 +48,11 @@ func TestLawNodesHaveTheCopies(t *testing.T) {
 		t.Errorf("the ring is not new for %v", TakeoverTime)
 	}
 	for p := range partitions {
-		ownerNode, formerOwner := nodeAt(after, after.Owner(p)), nodeAt(before, before.Owner(p))
-		usual := sorted(nodeAt(after, after.Standby(p)))
+		ownerNode, formerOwner := after.OwnerID(p), before.OwnerID(p)
+		usual := sorted(after.Node(after.Standby(p)))
 		moving := usual
 		if ownerNode != formerOwner {
-			moving = sorted(usual[0], ownerNode, formerOwner, nodeAt(before, before.Standby(p)))
+			moving = sorted(usual[0], ownerNode, formerOwner, before.Node(before.Standby(p)))
 			moving = slices.DeleteFunc(moving, func(id membership.NodeID) bool { return id == "gone" })
 		}
 		for name, c := range map[string]struct{ got, want []membership.NodeID }{
@@ -73,7 +73,7 @@ func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
 	h := History{}.With(r, 1)
 	most := 0
 	for p := range partitions {
-		want := sorted(nodeAt(r, r.PreferredStandby(p)), nodeAt(r, r.Standby(p)))
+		want := sorted(r.Node(r.PreferredStandby(p)), r.Node(r.Standby(p)))
 		if got := h.Standbys(p); len(got) != len(want) || !slices.Equal(sorted(got...), want) {
 			t.Errorf("partition %d: %v, want %v", p, got, want)
 		}

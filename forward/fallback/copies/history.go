@@ -56,7 +56,7 @@ func (h History) Owner(partition int) membership.NodeID {
 	if h.current == nil {
 		return ""
 	}
-	return nodeAt(h.current, h.current.Owner(partition))
+	return h.current.OwnerID(partition)
 }
 
 // Standbys returns the nodes at which the owner may keep its replica. There are two if the owner is young, because it
@@ -77,7 +77,7 @@ func (h History) Nodes(partition int, now int64, delayed bool) []membership.Node
 	}
 	nodes := h.Standbys(partition)
 	for _, r := range h.earlier {
-		formerOwner := nodeAt(r.Ring, r.Owner(partition))
+		formerOwner := r.OwnerID(partition)
 		if formerOwner != owner && (delayed || r.isRecent(now)) {
 			nodes = h.with(nodes, owner)
 			nodes = h.with(nodes, formerOwner)
@@ -88,8 +88,8 @@ func (h History) Nodes(partition int, now int64, delayed bool) []membership.Node
 }
 
 func (h History) withStandbys(nodes []membership.NodeID, r *ring.Ring, partition int) []membership.NodeID {
-	nodes = h.with(nodes, nodeAt(r, r.PreferredStandby(partition)))
-	return h.with(nodes, nodeAt(r, r.Standby(partition)))
+	nodes = h.with(nodes, r.Node(r.PreferredStandby(partition)))
+	return h.with(nodes, r.Node(r.Standby(partition)))
 }
 
 // with adds a node to a set, if the node is in the current ring.
@@ -98,11 +98,4 @@ func (h History) with(nodes []membership.NodeID, node membership.NodeID) []membe
 		return nodes
 	}
 	return append(nodes, node)
-}
-
-func nodeAt(r *ring.Ring, index int) membership.NodeID {
-	if index < 0 {
-		return ""
-	}
-	return r.Nodes()[index]
 }
