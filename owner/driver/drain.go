@@ -83,18 +83,10 @@ func (d *Driver) Resign(ctx context.Context) bool {
 func (d *Driver) StepDown() { d.event(d.core.StepDown) }
 
 // StandsInFor lists the other members that are stopping, if this node decides for them.
-func (d *Driver) StandsInFor() []transfer.Record {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.StandsInFor()
-}
+func (d *Driver) StandsInFor() []transfer.Record { return locked(d, d.core.StandsInFor) }
 
 // Receivers lists the other members that may have counters from this node.
-func (d *Driver) Receivers() []transfer.Record {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.Receivers()
-}
+func (d *Driver) Receivers() []transfer.Record { return locked(d, d.core.Receivers) }
 
 // AwaitStepDown waits until none of these members owns partitions, or until ctx ends. It reports
 // whether the former happened.
@@ -124,18 +116,10 @@ func (d *Driver) watchStandIn() {
 }
 
 // HasOwner reports whether any node serves, which may be a stand-in.
-func (d *Driver) HasOwner() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return len(d.core.Ring().Nodes()) > 0
-}
+func (d *Driver) HasOwner() bool { return len(locked(d, d.core.Ring).Nodes()) > 0 }
 
 // Records returns what this node knows of the members. The caller must not change it.
-func (d *Driver) Records() []transfer.Record {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.Records()
-}
+func (d *Driver) Records() []transfer.Record { return locked(d, d.core.Records) }
 
 // Draining reports whether this run of a member is stopping. The driver learns that over the peer port, even if
 // gossip loses the announcement.

@@ -7,9 +7,6 @@ import (
 // CarryChunk is how many counters Carry copies at a time: about two megabytes. Callers of Merge use the same size.
 const CarryChunk = 1 << 14
 
-// Reset is Detach for a node that drops its counters.
-func (d *Driver) Reset(change func()) { d.Detach(change) }
-
 // Detach makes this node start over in another cluster. It has no members until Members is called.
 // change sets the new seed; it is called under the driver's lock, while the table is empty. The result
 // has the counters that were in the table, and can be passed to Carry.

@@ -38,25 +38,13 @@ func (d *Driver) Partitions() []transfer.Partition {
 }
 
 // Self is what this node says of itself.
-func (d *Driver) Self() transfer.Record {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.Self()
-}
+func (d *Driver) Self() transfer.Record { return locked(d, d.core.Self) }
 
 // Fenced is [Stats.Fenced], without the cost of looking at every partition.
-func (d *Driver) Fenced() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.Fenced()
-}
+func (d *Driver) Fenced() bool { return locked(d, d.core.Fenced) }
 
 // Fingerprint is that of the ring that this node goes by.
-func (d *Driver) Fingerprint() uint64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.Ring().Fingerprint()
-}
+func (d *Driver) Fingerprint() uint64 { return locked(d, d.core.Ring).Fingerprint() }
 
 // Life is what this node knows of whether a member's process runs.
 func (d *Driver) Life(now int64, id membership.NodeID) transfer.Life {
@@ -66,15 +54,7 @@ func (d *Driver) Life(now int64, id membership.NodeID) transfer.Life {
 }
 
 // TakeGaps returns the takeovers without counters that have occurred since the previous call.
-func (d *Driver) TakeGaps() []transfer.Gap {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.TakeGaps()
-}
+func (d *Driver) TakeGaps() []transfer.Gap { return locked(d, d.core.TakeGaps) }
 
 // InPlace reports whether this node holds all partitions that it owns, and has no counters that another owner lacks.
-func (d *Driver) InPlace() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.core.InPlace()
-}
+func (d *Driver) InPlace() bool { return locked(d, d.core.InPlace) }
