@@ -27,9 +27,7 @@ func HasCounters(dataDir string) bool {
 // Adopt reads the counters in a data directory that no node uses, and moves their files into this node's directory.
 // Both directories must be on one file system. Each file is in one of them at all times, so a crash loses nothing.
 func (d *Disk) Adopt(ctx context.Context, dataDir string) error {
-	select {
-	case d.turn <- struct{}{}:
-	case <-ctx.Done():
+	if !d.takeTurn(ctx) {
 		return ctx.Err()
 	}
 	defer d.free()

@@ -165,8 +165,6 @@ func (d *Disk) load(ctx context.Context, prepare func()) {
 	}
 }
 
-func (d *Disk) free() { <-d.turn }
-
 // begin sees to it that this node may write, and has read what there was.
 func (d *Disk) begin(ctx context.Context) bool {
 	if d.loaded {

@@ -15,22 +15,7 @@ var (
 // causes older files to be deleted sooner. It returns an error while the disk is failing, even if there was
 // nothing to write.
 func (d *Disk) Flush(ctx context.Context) error {
-	select {
-	case d.turn <- struct{}{}:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	written := make(chan error, 1)
-	go func() {
-		defer d.free()
-		written <- d.writeChanges(ctx)
-	}()
-	select {
-	case err := <-written:
-		return err
-	case <-ctx.Done(): // the disk may never answer
-		return ctx.Err()
-	}
+	return d.inTurn(ctx, func() error { return d.writeChanges(ctx) })
 }
 
 func (d *Disk) writeChanges(ctx context.Context) error {

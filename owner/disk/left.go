@@ -27,14 +27,7 @@ func (d *Disk) Leave(ctx context.Context) error {
 	if d.cfg.Table.Stats().Counters == 0 {
 		return nil
 	}
-	written := make(chan error, 1)
-	go func() { written <- d.writeLeft() }()
-	select {
-	case err := <-written:
-		return err
-	case <-ctx.Done(): // the disk may never answer
-		return ctx.Err()
-	}
+	return await(ctx, d.writeLeft)
 }
 
 func (d *Disk) writeLeft() error {

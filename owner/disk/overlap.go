@@ -42,9 +42,7 @@ func (d *Disk) AnswerFollowers(ctx context.Context) {
 	if _, err := os.Stat(request); err != nil && len(leftFiles(d.dir)) == 0 {
 		return
 	}
-	select {
-	case d.turn <- struct{}{}:
-	case <-ctx.Done():
+	if !d.takeTurn(ctx) {
 		return
 	}
 	defer d.free()

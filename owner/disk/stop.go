@@ -37,23 +37,12 @@ func (d *Disk) isStopping() bool {
 func (d *Disk) writeBeforeStop(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, prepareTime)
 	defer cancel()
-	select {
-	case d.turn <- struct{}{}:
-	case <-ctx.Done():
-		return
-	}
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		defer d.free()
-		if d.loaded && !d.closed {
-			_ = d.write(ctx, d.pass.next, nil) // it reports failures, and Finish tries again
+	_ = d.inTurn(ctx, func() error { // write reports failures, and Finish tries again
+		if !d.loaded || d.closed {
+			return nil
 		}
-	}()
-	select {
-	case <-written:
-	case <-ctx.Done(): // the disk may never answer
-	}
+		return d.write(ctx, d.pass.next, nil)
+	})
 }
 
 // keepsOldFiles reports whether a stopping node may still need the files of earlier passes. Only
