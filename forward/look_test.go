@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -40,7 +40,7 @@ func TestLookAfterAFailureHoldsUpNoOtherCall(t *testing.T) {
 			third: slowPeer{40 * time.Millisecond, batch.Answer{Verdict: limit.Verdict{Limit: 10, RetryAfter: time.Hour}}},
 			"d":   slowPeer{time.Millisecond, batch.Answer{Verdict: limit.Verdict{Allowed: true}}},
 		})
-		time.Sleep(copies.TakeoverTime)
+		time.Sleep(fallback.TakeoverTime)
 		calls := []owner.Call{
 			unitOf(f.nameWithStandby(t, other, third), daily(t, 10)),
 			unitOf(f.nameOf(t, "d"), daily(t, 10)),
@@ -69,7 +69,7 @@ func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
 		f.publish(t, peers)
 		peers[joiner] = slowPeer{0, batch.Answer{Err: &transfer.NotMine{Hint: other}}}
 		f.publish(t, peers)
-		time.Sleep(6 * copies.TakeoverTime)
+		time.Sleep(6 * fallback.TakeoverTime)
 
 		if v := f.take(t, f.nameIn(p), daily(t, 10), 1); v.Allowed {
 			t.Errorf("after the old holder failed: %+v", v)
@@ -85,7 +85,7 @@ func TestLooksFindTheReplicaDuringASlowJoin(t *testing.T) {
 		if holder, _ := f.RedirectedTo(p); holder != other {
 			t.Errorf("after another change of the ring, the calls were redirected to %q", holder)
 		}
-		time.Sleep(copies.TakeoverTime)
+		time.Sleep(fallback.TakeoverTime)
 		if _, ok := f.RedirectedTo(p); ok {
 			t.Error("a redirect is remembered for too long")
 		}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/membership"
@@ -41,7 +40,7 @@ func newDecider(r *Router) *fallback.Decider {
 type clusterView struct{ router *Router }
 
 func (c clusterView) Self() membership.NodeID { return c.router.routes.Load().id }
-func (c clusterView) Rings() copies.History   { return c.router.routes.Load().history }
+func (c clusterView) Rings() fallback.History { return c.router.routes.Load().history }
 
 // Sharers also counts the nodes of the ring, which may know of a member before the gossip does.
 func (c clusterView) Sharers() int {

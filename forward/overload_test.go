@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -92,7 +91,7 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 			peer.silence.Store(int64(test.silence))
 			f := newFixture(t, nil)
 			f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
-			time.Sleep(copies.TakeoverTime)
+			time.Sleep(fallback.TakeoverTime)
 			if test.overloaded {
 				f.overload()
 			}
@@ -204,7 +203,7 @@ func TestAnOverloadedStandbyHeedsItsOwnTally(t *testing.T) {
 		call.ID = f.cfg.Place.ID(call.Counter)
 		call.Partition, _, _ = f.Locate(call.Counter)
 		for range 12 {
-			look := copies.Look(&call)
+			look := fallback.Look(&call)
 			if v, err := answer(replicas, &look); err != nil || !v.Allowed {
 				t.Fatal(v, err)
 			}

@@ -3,7 +3,7 @@ package forward
 import (
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -42,7 +42,7 @@ func (rs redirects) recent(partition int, now int64) bool {
 		return false
 	}
 	at := rs[partition].at.Load()
-	return at != 0 && now-at < int64(copies.TakeoverTime)
+	return at != 0 && now-at < int64(fallback.TakeoverTime)
 }
 
 // RedirectedTo returns the node to which calls for a partition have been redirected lately, if it is in the ring.

@@ -1,7 +1,7 @@
 package forward
 
 import (
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -20,7 +20,7 @@ type routes struct {
 	peers   []Peer            // by index; nil for self, and where the way is not known
 	peer    func(membership.NodeID) Peer
 	empty   int64 // since when nobody has owned anything; 0: somebody does
-	history copies.History
+	history fallback.History
 
 	redirects redirects
 }

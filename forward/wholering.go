@@ -3,7 +3,7 @@ package forward
 import (
 	"slices"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -12,7 +12,7 @@ import (
 // empty. This node drops each counter as soon as the new owner has it, so on_failure needs the whole ring to find
 // out that a client has used up its limit.
 type wholeRing struct {
-	history copies.History
+	history fallback.History
 	peer    func(membership.NodeID) Peer
 }
 
@@ -20,7 +20,7 @@ type wholeRing struct {
 // may be empty. If it is empty, on_failure asks the owners in the whole ring whether they would deny a check.
 // PublishWhole must not be called concurrently.
 func (r *Router) PublishWhole(whole *ring.Ring, peer func(membership.NodeID) Peer) {
-	var history copies.History
+	var history fallback.History
 	if previous := r.whole.Load(); previous != nil {
 		history = previous.history
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/sharers"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,7 +21,7 @@ type gateway struct {
 	shares  *owner.Table
 
 	members      sharers.Count
-	rings        copies.History
+	rings        fallback.History
 	redirectedAt map[int]int64 // by partition
 }
 
@@ -46,7 +45,7 @@ type noRefunds struct{}
 func (noRefunds) Refund(int64, int64, *owner.Call, func() (hold.RefundKind, bool)) {}
 
 func (g *gateway) Self() membership.NodeID { return g.n.core.Self().ID }
-func (g *gateway) Rings() copies.History   { return g.rings.With(g.n.core.Ring(), g.n.clock()) }
+func (g *gateway) Rings() fallback.History { return g.rings.With(g.n.core.Ring(), g.n.clock()) }
 
 func (g *gateway) Sharers() int {
 	members := 0
@@ -60,7 +59,7 @@ func (g *gateway) Sharers() int {
 
 func (g *gateway) IsRedirected(now int64, partition int) bool {
 	at, ok := g.redirectedAt[partition]
-	return ok && now-at < int64(copies.TakeoverTime)
+	return ok && now-at < int64(fallback.TakeoverTime)
 }
 
 func (g *gateway) Tell(_ int64, to membership.NodeID, correction *owner.Call) {

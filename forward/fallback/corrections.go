@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -96,7 +95,7 @@ func (d *Decider) refundTallies(now int64, refund *owner.Call) {
 	if !hasCopies(refund.Rule) {
 		return
 	}
-	correction := copies.Look(refund)
+	correction := Look(refund)
 	correction.Step = owner.TallyRefund
 	correction.Age = refund.Age
 	self := d.cfg.Cluster.Self()

@@ -16,7 +16,6 @@ package fallback
 import (
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/countercache"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
@@ -30,7 +29,7 @@ type Config struct {
 	Cluster Cluster
 	Known   Known
 	Copies  *owner.Table // from whose counters and replicas on_failure: local may allow calls
-	Shares  copies.Table // in which the node counts its shares, all in partition 0
+	Shares  Table        // in which the node counts its shares, all in partition 0
 	Reports Reports
 	Refunds Refunds
 
@@ -45,7 +44,7 @@ type Cluster interface {
 	// Sharers returns among how many nodes a limit is divided.
 	Sharers() int
 	// Rings returns the current ring and the rings before it.
-	Rings() copies.History
+	Rings() History
 	// IsRedirected reports whether calls for a partition have lately been redirected, as in a paced handoff.
 	IsRedirected(now int64, partition int) bool
 	// Tell sends a correction to another node, and does not wait.

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
@@ -60,7 +59,7 @@ type rig struct {
 	now int64
 
 	self, owner, standby membership.NodeID
-	rings                copies.History
+	rings                History
 	sharers              int
 	redirected           bool
 	tables               map[membership.NodeID]*owner.Table
@@ -136,7 +135,7 @@ func (r *rig) newTable(phase owner.Phase) *owner.Table {
 
 func (r *rig) Self() membership.NodeID      { return r.self }
 func (r *rig) Sharers() int                 { return r.sharers }
-func (r *rig) Rings() copies.History        { return r.rings }
+func (r *rig) Rings() History               { return r.rings }
 func (r *rig) IsRedirected(int64, int) bool { return r.redirected }
 func (r *rig) Add(_ int64, c *owner.Call)   { r.reported += c.Cost }
 func (r *rig) Cancel(*owner.Call) bool      { return r.canceled }

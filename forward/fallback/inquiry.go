@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,7 +21,7 @@ type Inquiry struct {
 	began   int64
 	probes  []*Probe
 
-	opinion     copies.Opinion
+	opinion     Opinion
 	counted     bool           // a copy contains the call
 	tallyDenies bool           // a tally has denied the call, although its copy would allow it
 	copyDenial  *limit.Verdict // of another node's copy; unlike a tally's denial, it is worth remembering
@@ -88,7 +87,7 @@ func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, to
 	if !asksForQuota || !hasCopies(c.Rule) {
 		return nil, nil
 	}
-	q = &Inquiry{decider: d, look: copies.Look(c), began: now}
+	q = &Inquiry{decider: d, look: Look(c), began: now}
 	q.look.Counter = slices.Clone(c.Counter)
 	var denial limit.Verdict
 	switch {

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
@@ -47,7 +46,7 @@ func TestWhoIsAsked(t *testing.T) {
 
 	r := newRig(t, asGateway)
 	expect(t, "in an overload, beyond the share", r.looks(r.take("alice", daily(t, 9), 4), Delay{Owner: Unreachable, MayAsk: true, FromOverload: overload}), "[standby take]")
-	r.rings = copies.History{}
+	r.rings = History{}
 	expect(t, "without a ring", r.looks(r.take("alice", daily(t, 9), 1), Delay{Owner: Uncounted, MayAsk: true}), "[]")
 }
 
@@ -75,7 +74,7 @@ func TestFormerCopiesAreAskedWhileATakeoverIsDelayed(t *testing.T) {
 	r.replaceOwner()
 	c := r.take("alice", daily(t, 9), 1)
 	during := r.looks(c, Delay{Owner: Awaited, MayAsk: true})
-	r.pass(copies.TakeoverTime)
+	r.pass(TakeoverTime)
 	if after := r.looks(c, Delay{Owner: Awaited, MayAsk: true}); after == during {
 		t.Errorf("the looks are still %s", after)
 	}
@@ -182,8 +181,8 @@ func TestAnHeirOfTheTalliesIsCorrectedToo(t *testing.T) {
 		told                    int
 	}{
 		"during the takeover":          {told: 2},
-		"after the takeover":           {wait: copies.TakeoverTime, told: 1},
-		"during a paced handoff":       {wait: copies.TakeoverTime, redirected: true, told: 2},
+		"after the takeover":           {wait: TakeoverTime, told: 1},
+		"during a paced handoff":       {wait: TakeoverTime, redirected: true, told: 2},
 		"the heir had pulled the copy": {heirAnswers: true, told: 1},
 	} {
 		r := newRig(t, asGateway)

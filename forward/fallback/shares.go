@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -26,7 +25,7 @@ const (
 //
 // Its methods take calls with the whole rule.
 type shares struct {
-	table   copies.Table
+	table   Table
 	sharers func() int
 
 	// usedUp has the denials that the table may forget. They say nothing about the whole limit.
@@ -37,7 +36,7 @@ type shares struct {
 	rules map[algorithm.RuleID]*algorithm.Rule
 }
 
-func newShares(table copies.Table, sharers func() int, denials int) *shares {
+func newShares(table Table, sharers func() int, denials int) *shares {
 	return &shares{table: table, sharers: sharers, usedUp: newUsedUp(denials)}
 }
 
@@ -54,7 +53,7 @@ func (s *shares) rule(whole *algorithm.Rule) *algorithm.Rule {
 		s.n = n
 		s.rules = map[algorithm.RuleID]*algorithm.Rule{}
 	}
-	share = copies.Share(whole, n)
+	share = Share(whole, n)
 	s.rules[whole.ID()] = share
 	return share
 }
@@ -116,7 +115,7 @@ func (s *shares) allows(now int64, c *owner.Call) bool {
 
 // lowerTo keeps the share from exceeding what remains by the copies.
 func (s *shares) lowerTo(now int64, c *owner.Call, remaining int64) {
-	copies.LimitShare(s.table, now, c, s.rule(c.Rule), remaining)
+	LimitShare(s.table, now, c, s.rule(c.Rule), remaining)
 }
 
 // giveBack applies a Refund or a Settle.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/forward"
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/forward/fallback/shares"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/engine"
@@ -193,7 +192,7 @@ type alone struct{}
 
 func (alone) Self() membership.NodeID                                            { return "" }
 func (alone) Sharers() int                                                       { return 1 }
-func (alone) Rings() (none copies.History)                                       { return none }
+func (alone) Rings() (none fallback.History)                                     { return none }
 func (alone) IsRedirected(int64, int) bool                                       { return false }
 func (alone) Tell(int64, membership.NodeID, *owner.Call)                         {}
 func (alone) Refuses(int64, *owner.Call, *limit.Verdict) bool                    { return false }

@@ -1,4 +1,4 @@
-package copies
+package fallback
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ import (
 
 const partitions = 32
 
-func ringOf(t *testing.T, ids ...membership.NodeID) *ring.Ring {
+func historyRing(t *testing.T, ids ...membership.NodeID) *ring.Ring {
 	t.Helper()
 	r, err := ring.New(ring.Params{Partitions: partitions, VirtualNodes: 20, Load: 1.25}, ids)
 	if err != nil {
@@ -41,7 +41,7 @@ func sorted(nodes ...membership.NodeID) []membership.NodeID {
 // time, only the standby has a copy.
 func TestLawNodesHaveTheCopies(t *testing.T) {
 	const changed = int64(time.Hour)
-	before, after := ringOf(t, "a", "b", "c", "gone"), ringOf(t, "a", "b", "c", "d", "e")
+	before, after := historyRing(t, "a", "b", "c", "gone"), historyRing(t, "a", "b", "c", "d", "e")
 	h := History{}.With(before, 1).With(after, changed).With(after, changed+1)
 	ended := changed + int64(TakeoverTime)
 	if !h.IsNew(ended-1) || h.IsNew(ended) {
@@ -69,7 +69,7 @@ func TestLawNodesHaveTheCopies(t *testing.T) {
 
 func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
 	cohorts := map[membership.NodeID]int{"b": 1, "c": 1}
-	r := ringOf(t, "a", "b", "c").WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
+	r := historyRing(t, "a", "b", "c").WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
 	h := History{}.With(r, 1)
 	most := 0
 	for p := range partitions {
@@ -85,8 +85,8 @@ func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
 }
 
 func TestAHistoryWithoutOwners(t *testing.T) {
-	empty := History{}.With(ringOf(t), 1)
-	for name, h := range map[string]History{"no ring": {}, "an empty ring": empty, "one node": empty.With(ringOf(t, "a"), 1)} {
+	empty := History{}.With(historyRing(t), 1)
+	for name, h := range map[string]History{"no ring": {}, "an empty ring": empty, "one node": empty.With(historyRing(t, "a"), 1)} {
 		if h.Nodes(0, 1, true) != nil || h.Standbys(0) != nil || h.IsNew(1) {
 			t.Errorf("%s has copies, or is new", name)
 		}
@@ -96,8 +96,8 @@ func TestAHistoryWithoutOwners(t *testing.T) {
 func TestAHistoryIsBoundedAndImmutable(t *testing.T) {
 	var h History
 	for i := range 3 * keptRings {
-		next := h.With(ringOf(t, membership.NodeID(fmt.Sprint(i))), int64(i))
-		h.With(ringOf(t, "other"), -1)
+		next := h.With(historyRing(t, membership.NodeID(fmt.Sprint(i))), int64(i))
+		h.With(historyRing(t, "other"), -1)
 		h = next
 		if len(h.earlier) != min(i, keptRings) || i > 0 && h.earlier[len(h.earlier)-1].replacedAt != int64(i) {
 			t.Fatalf("after %d rings: %+v", i+1, h.earlier)

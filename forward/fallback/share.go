@@ -1,4 +1,4 @@
-package copies
+package fallback
 
 import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"

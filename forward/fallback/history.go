@@ -1,9 +1,4 @@
-// Package copies is internal machinery that has the policy by which on_failure: local decides from the copies of a
-// counter: which nodes it asks, how it combines their answers, and what it allows if none answers. Package fallback
-// puts these parts together.
-//
-// This package carries no promise of compatibility.
-package copies
+package fallback
 
 import (
 	"slices"
