@@ -67,31 +67,26 @@ func divisible(err error) bool {
 }
 
 // reasons has errors in one word each.
-func reasons() [9]struct {
+var reasons = [...]struct {
 	err    error
 	reason string
-} {
-	return [...]struct {
-		err    error
-		reason string
-	}{
-		{ErrTimeout, "timeout"},
-		{context.DeadlineExceeded, "timeout"},
-		{ErrUnreachable, "unreachable"},
-		{ErrAbsent, "absent"},
-		{ErrOverloaded, "overloaded"},
-		{ErrRejected, "rejected"},
-		{ErrNoOwner, "no_owner"},
-		{owner.ErrFull, "full"},
-		{owner.ErrNotHolder, "not_holder"},
-	}
+}{
+	{ErrTimeout, "timeout"},
+	{context.DeadlineExceeded, "timeout"},
+	{ErrUnreachable, "unreachable"},
+	{ErrAbsent, "absent"},
+	{ErrOverloaded, "overloaded"},
+	{ErrRejected, "rejected"},
+	{ErrNoOwner, "no_owner"},
+	{owner.ErrFull, "full"},
+	{owner.ErrNotHolder, "not_holder"},
 }
 
 const otherReason = "other"
 
 // Reason is an error in one word, for a metric's label.
 func Reason(err error) string {
-	for _, k := range reasons() {
+	for _, k := range reasons {
 		if errors.Is(err, k.err) {
 			return k.reason
 		}
@@ -102,7 +97,7 @@ func Reason(err error) string {
 // Reasons are all that an Observer is told; some come twice.
 func Reasons() []string {
 	all := []string{otherReason, LostRefund}
-	for _, k := range reasons() {
+	for _, k := range reasons {
 		all = append(all, k.reason)
 	}
 	return all

@@ -214,3 +214,4 @@ func TestOwnTableFull(t *testing.T) {
 type full struct{}
 
 func (full) Decide(int64, *owner.Call, *limit.Verdict) error { return owner.ErrFull }
+func (full) RuleOf(int, owner.ID) *algorithm.Rule            { return nil }

@@ -59,19 +59,6 @@ type Local interface {
 	Cancel(partition int, late owner.Late)
 }
 
-// Fallback counts for on_failure: a node's *shares.Table, or an *owner.Table that holds its one partition.
-// A check for which it has no room is denied.
-type Fallback interface {
-	Decide(now int64, c *owner.Call, v *limit.Verdict) error
-}
-
-// Known is the counters that this node has, of whatever partitions: its *owner.Table.
-type Known interface {
-	// Refuses answers a Take or a Peek into v if the counter, as it was when this node last
-	// heard of it, does not allow it.
-	Refuses(now int64, c *owner.Call, v *limit.Verdict) bool
-}
-
 // Peer is the way to one other node.
 type Peer interface {
 	// Ask has the node decide the calls, and does not wait. Calls that are joined are decided

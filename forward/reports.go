@@ -11,29 +11,10 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// Reports takes the calls that on_failure has allowed, so that their owners count them later. Its methods must
-// be safe for concurrent use and quick, and must keep nothing of the call.
-type Reports interface {
-	// Add takes a call that no owner has counted.
-	Add(now int64, c *owner.Call)
-	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far. It
-	// says counted if the owner may have counted the call and cannot be asked.
-	AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool))
-	// Cancel takes the cost of a refund out of the reports that no owner has acknowledged, if it can.
-	Cancel(refund *owner.Call) bool
-}
-
-// Refunds takes the calls of denied requests, so that their owners give the cost back. It is used like Reports.
-type Refunds interface {
-	// Refund takes a call that an owner has counted at chargedAt or later, or may still count. The function says what
-	// is known so far.
-	Refund(now, chargedAt int64, c *owner.Call, outcome func() (counted hold.RefundKind, known bool))
-}
-
 // LostRefund is the reason that an Observer is told for a refund that was dropped.
 const LostRefund = "refund"
 
-// refundOnce implements Refunds for a router whose Config has none.
+// refundOnce implements fallback.Refunds for a router whose Config has none.
 type refundOnce struct{ router *Router }
 
 func (o refundOnce) Refund(now, chargedAt int64, c *owner.Call, outcome func() (hold.RefundKind, bool)) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
@@ -38,7 +39,7 @@ func (l *parkingLocal) DecideFrame(_, _ int64, _ []owner.Call, results []owner.R
 
 // reportedCost adds up the calls that are reported.
 type reportedCost struct {
-	Reports
+	fallback.Reports
 	total int64
 }
 

@@ -188,7 +188,7 @@ func TestTheSharesOfRegionsAndBlocks(t *testing.T) {
 
 // strictTable fails the test if a call has no positive cost.
 type strictTable struct {
-	Table
+	ShareTable
 	t *testing.T
 }
 
@@ -196,7 +196,7 @@ func (s strictTable) Decide(now int64, c *owner.Call, v *limit.Verdict) error {
 	if c.Cost <= 0 {
 		s.t.Errorf("a call costs %d", c.Cost)
 	}
-	return s.Table.Decide(now, c, v)
+	return s.ShareTable.Decide(now, c, v)
 }
 
 func TestLimitShare(t *testing.T) {

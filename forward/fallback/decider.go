@@ -29,7 +29,7 @@ type Config struct {
 	Cluster Cluster
 	Known   Known
 	Copies  *owner.Table // from whose counters and replicas on_failure: local may allow calls
-	Shares  Table        // in which the node counts its shares, all in partition 0
+	Shares  ShareTable   // in which the node counts its shares, all in partition 0
 	Reports Reports
 	Refunds Refunds
 
@@ -51,20 +51,29 @@ type Cluster interface {
 	Tell(now int64, to membership.NodeID, correction *owner.Call)
 }
 
-// Known has the node's counters and replicas. *owner.Table implements it.
+// Known is the counters that this node has, of whatever partitions: its *owner.Table.
 type Known interface {
+	// Refuses answers a Take or a Peek into v if the counter, as it was when this node last
+	// heard of it, does not allow it.
 	Refuses(now int64, c *owner.Call, v *limit.Verdict) bool
 }
 
-// Reports takes the calls that on_failure has allowed. *reports.Queue implements it.
+// Reports takes the calls that on_failure has allowed, so that their owners count them later. Its methods must
+// be safe for concurrent use and quick, and must keep nothing of the call. *reports.Queue implements it.
 type Reports interface {
+	// Add takes a call that no owner has counted.
 	Add(now int64, c *owner.Call)
+	// AddUnlessCounted takes a call that an owner may still count. The function says what is known so far. It
+	// says counted if the owner may have counted the call and cannot be asked.
 	AddUnlessCounted(now int64, c *owner.Call, outcome func() (counted, known bool))
+	// Cancel takes the cost of a refund out of the reports that no owner has acknowledged, if it can.
 	Cancel(refund *owner.Call) bool
 }
 
-// Refunds takes the calls of denied requests that an owner may have counted. *reports.Queue implements it.
+// Refunds takes the calls of denied requests, so that their owners give the cost back. It is used like Reports.
 type Refunds interface {
+	// Refund takes a call that an owner has counted at chargedAt or later, or may still count. The function says what
+	// is known so far.
 	Refund(now, chargedAt int64, c *owner.Call, outcome func() (counted hold.RefundKind, known bool))
 }
 

@@ -20,12 +20,19 @@ const (
 	retrySoon = time.Second
 )
 
+// A ShareTable counts a node's shares: it is a *shares.Table, or an *owner.Table that holds its one partition.
+// A check for which it has no room is denied.
+type ShareTable interface {
+	Decide(now int64, c *owner.Call, v *limit.Verdict) error
+	RuleOf(partition int, id owner.ID) *algorithm.Rule
+}
+
 // shares decides if no copy of a counter does. Each of n nodes then allows an n-th of the limit. The shares live on
 // between outages, because an owner that comes and goes must not cause a fresh share each time.
 //
 // Its methods take calls with the whole rule.
 type shares struct {
-	table   Table
+	table   ShareTable
 	sharers func() int
 
 	// usedUp has the denials that the table may forget. They say nothing about the whole limit.
@@ -36,7 +43,7 @@ type shares struct {
 	rules map[algorithm.RuleID]*algorithm.Rule
 }
 
-func newShares(table Table, sharers func() int, denials int) *shares {
+func newShares(table ShareTable, sharers func() int, denials int) *shares {
 	return &shares{table: table, sharers: sharers, usedUp: newUsedUp(denials)}
 }
 
@@ -139,20 +146,39 @@ func (s *shares) undo(now, allowedAt int64, take *owner.Call) limit.Verdict {
 	return s.giveBack(now, &c)
 }
 
-// ruleFinder is an optional interface of the table, which *owner.Table implements.
-type ruleFinder interface {
-	RuleOf(partition int, id owner.ID) *algorithm.Rule
-}
-
 // reset empties the share of a counter.
 func (s *shares) reset(now int64, id owner.ID) {
 	s.usedUp.Forget(now, id)
-	table, ok := s.table.(ruleFinder)
-	if !ok {
-		return
-	}
-	if rule := table.RuleOf(0, id); rule != nil && rule.Algorithm != limit.Concurrency {
+	if rule := s.table.RuleOf(0, id); rule != nil && rule.Algorithm != limit.Concurrency {
 		c := owner.Call{ID: id, Charge: algorithm.Charge{Rule: rule, Mode: algorithm.Refund, Cost: limit.MaxCost}}
 		_ = s.table.Decide(now, &c, new(limit.Verdict)) // a refund needs no room, so there is no error
 	}
+}
+
+// Share returns what one of n nodes may allow if no copy answers. It is at least one unit, or else a limit of 5 would
+// allow nothing on six nodes.
+func Share(rule *algorithm.Rule, n int) *algorithm.Rule {
+	ownLimit := rule.Limit - rule.Elsewhere.Limit
+	if rule.IsBlock() || ownLimit == 0 || ownLimit >= int64(n) { // only an owner starts a block
+		return rule.Share(n)
+	}
+	return rule.Share(int(ownLimit))
+}
+
+// LimitShare uses up a node's share of a counter until it is no larger than what remains by the copies. Otherwise a
+// client could get the whole remainder from a tally, and then a share when no copy answers.
+func LimitShare(shares ShareTable, now int64, c *owner.Call, share *algorithm.Rule, remaining int64) {
+	if remaining >= share.Capacity() {
+		return
+	}
+	call := owner.Call{ID: c.ID}
+	call.Charge = algorithm.Charge{Counter: c.Counter, Rule: share, Cost: 1, Mode: algorithm.Peek, Window: c.Window}
+	var v limit.Verdict
+	err := shares.Decide(now, &call, &v)
+	if err != nil || v.Remaining <= remaining {
+		return
+	}
+	call.Mode = algorithm.Take
+	call.Cost = v.Remaining - remaining
+	_ = shares.Decide(now, &call, &v) // a table without room allows no share either
 }

@@ -224,21 +224,16 @@ var errParked = errors.New("the call waits for its partition")
 const maxHint = 256 // bytes in a node's name
 
 // kinds is the error table: which outcome stands for which error.
-func kinds() [6]struct {
+var kinds = [...]struct {
 	outcome outcome
 	err     error
-} {
-	return [...]struct {
-		outcome outcome
-		err     error
-	}{
-		{later, owner.ErrLater}, // first, for it is frequent
-		{unknownRule, forward.ErrUnknownRule},
-		{full, owner.ErrFull},
-		{rejected, forward.ErrRejected},
-		{overloaded, forward.ErrOverloaded},
-		{parked, errParked},
-	}
+}{
+	{later, owner.ErrLater}, // first, for it is frequent
+	{unknownRule, forward.ErrUnknownRule},
+	{full, owner.ErrFull},
+	{rejected, forward.ErrRejected},
+	{overloaded, forward.ErrOverloaded},
+	{parked, errParked},
 }
 
 // appendResult writes what was decided.
@@ -273,7 +268,7 @@ func appendVerdict(b []byte, v *limit.Verdict) []byte {
 // appendError writes an error of the table; one that is not in it is a
 // rejection.
 func appendError(b []byte, err error) []byte {
-	for _, k := range kinds() {
+	for _, k := range kinds {
 		if errors.Is(err, k.err) {
 			return append(b, byte(k.outcome))
 		}
@@ -306,7 +301,7 @@ func cutAnswer(b []byte, a *answer) (rest []byte, err error) {
 	case notMine:
 		return cutNotMine(b[1:], a)
 	default:
-		for _, k := range kinds() {
+		for _, k := range kinds {
 			if k.outcome == s {
 				a.Err = k.err
 				return b[1:], nil

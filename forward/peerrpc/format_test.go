@@ -119,7 +119,7 @@ func TestLawAnswersRoundTrip(t *testing.T) {
 // in it becomes a rejection.
 func TestErrorTable(t *testing.T) {
 	seen := map[outcome]bool{admitted: true, denied: true, notMine: true}
-	for _, k := range kinds() {
+	for _, k := range kinds {
 		if seen[k.outcome] {
 			t.Errorf("outcome %d is used twice", k.outcome)
 		}
