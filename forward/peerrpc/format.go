@@ -323,15 +323,13 @@ func cutVerdict(b []byte, s outcome, v *limit.Verdict) (rest []byte, err error) 
 	}
 	for _, field := range fields {
 		var n uint64
-		if n, b, err = cutUvarint(b); err != nil || n > uint64(maxDuration) {
+		if n, b, err = cutUvarint(b); err != nil || n > math.MaxInt64 {
 			return nil, errBadFrame
 		}
 		*field = int64(n)
 	}
 	return b, nil
 }
-
-const maxDuration = time.Duration(1<<63 - 1)
 
 func cutNotMine(b []byte, a *answer) (rest []byte, err error) {
 	hint, b, err := cutBytes(b, maxHint)

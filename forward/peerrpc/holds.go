@@ -24,11 +24,7 @@ type Holds interface {
 }
 
 func (s *Server) admitToHolds(ctx context.Context) (caller, error) {
-	from, err := s.admit(ctx)
-	if err == nil && s.cfg.Holds == nil {
-		err = status.Error(codes.Unimplemented, "this node does not support holds")
-	}
-	return from, err
+	return s.admitTo(ctx, s.cfg.Holds != nil, "support holds")
 }
 
 // Reconcile implements the peer protocol.

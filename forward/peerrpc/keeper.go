@@ -47,13 +47,8 @@ type HoldOutcome struct {
 var ErrNotKeeping = errors.New("the node does not adopt holds")
 
 func (s *Server) admitToKeeper(ctx context.Context) error {
-	if _, err := s.admit(ctx); err != nil {
-		return err
-	}
-	if s.cfg.Keeper == nil {
-		return status.Error(codes.Unimplemented, "this node does not adopt holds")
-	}
-	return nil
+	_, err := s.admitTo(ctx, s.cfg.Keeper != nil, "adopt holds")
+	return err
 }
 
 // UpdateHolds implements the peer protocol.

@@ -6,9 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
@@ -26,11 +23,8 @@ type Lender interface {
 
 // Lease implements the peer protocol.
 func (s *Server) Lease(ctx context.Context, in *peerpb.LeaseRequests) (*peerpb.LeaseReplies, error) {
-	if _, err := s.admit(ctx); err != nil {
+	if _, err := s.admitTo(ctx, s.cfg.Lender != nil, "grant leases"); err != nil {
 		return nil, err
-	}
-	if s.cfg.Lender == nil {
-		return nil, status.Error(codes.Unimplemented, "this node does not grant leases")
 	}
 	return leaserpc.Serve(ctx, in, s.Lend)
 }

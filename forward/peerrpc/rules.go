@@ -51,12 +51,9 @@ func (p *Pool) Rules(ctx context.Context, m membership.Member, have rulesrpc.Cal
 
 // StoreRules implements the peer protocol.
 func (s *Server) StoreRules(ctx context.Context, _ *peerpb.StoreRulesRequest) (*peerpb.StoreRulesResponse, error) {
-	from, err := s.admit(ctx)
+	from, err := s.admitTo(ctx, s.cfg.StoreRules != nil, "store rules")
 	if err != nil {
 		return nil, err
-	}
-	if s.cfg.StoreRules == nil {
-		return nil, status.Error(codes.Unimplemented, "this node does not store rules")
 	}
 	ctx, cancel := context.WithTimeout(ctx, rulesTime)
 	defer cancel()

@@ -226,6 +226,15 @@ func (s *Server) admit(ctx context.Context) (caller, error) {
 	return c, err
 }
 
+// admitTo is admit for an optional service. If this node does not offer it, the error says that the node does not do what.
+func (s *Server) admitTo(ctx context.Context, offered bool, what string) (caller, error) {
+	c, err := s.admit(ctx)
+	if err == nil && !offered {
+		return c, status.Error(codes.Unimplemented, "this node does not "+what)
+	}
+	return c, err
+}
+
 // ended is how a stream ends that was served so far. If that is for what the peer has sent, it
 // is logged.
 func (s *Server) ended(stream grpc.ServerStream, err error) error {
