@@ -5,12 +5,19 @@ import "github.com/ringlimit/ringlimit/membership"
 // A Shell carries out what a core wants done. Messages and replies have methods of their own, because
 // a check may cause several, and making an Action of each would allocate.
 type Shell interface {
-	// Send carries out a [Send].
+	// Send sends a message. If the process at the other end refuses the connection, call [Core.Refused]. No other
+	// failure matters.
 	Send(to membership.NodeID, m Message)
-	// Reply lets one reply go, as in [SendReplies].
+	// Reply lets a reply go that has waited; see [Core.Charge].
 	Reply(Reply)
 	// Do carries out any other action.
 	Do(Action)
+}
+
+// A Send is a message and its receiver.
+type Send struct {
+	To      membership.NodeID
+	Message Message
 }
 
 // A task is an action, a message or a reply that waits for the shell.
@@ -58,17 +65,3 @@ func (c *Core) Perform(shell Shell) bool {
 	c.agenda.spare = tasks[:0]
 	return true
 }
-
-// Actions hands over what there is to do. It is an alternative to Perform.
-func (c *Core) Actions() []Action {
-	var list actionList
-	c.Perform(&list)
-	return list
-}
-
-// actionList is a Shell that only collects the actions.
-type actionList []Action
-
-func (l *actionList) Send(to membership.NodeID, m Message) { l.Do(Send{to, m}) }
-func (l *actionList) Reply(r Reply)                        { l.Do(SendReplies{[]Reply{r}}) }
-func (l *actionList) Do(a Action)                          { *l = append(*l, a) }

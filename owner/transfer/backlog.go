@@ -22,7 +22,7 @@ type backlog struct {
 }
 
 // Reply is the shell's name for what waits until a charge is replicated; it comes back in
-// SendReplies.
+// [Shell.Reply].
 type Reply any
 
 // progress is what one counter was charged since all of it was acknowledged, in units of

@@ -14,11 +14,6 @@ const (
 	bulkAgain = 200 * ms
 )
 
-// SendReplies lets replies go that wait, each of them once: see Core.Charge.
-type SendReplies struct{ Replies []Reply }
-
-func (SendReplies) action() {}
-
 // replica is the holder's state of a partition's replication.
 //
 // A batch carries the whole state of its counters, and a new owner asks every member. So a charge is safe once
