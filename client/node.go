@@ -38,7 +38,7 @@ type node struct {
 	session      atomic.Pointer[session] // of the latest stream; nil: there was none
 	address      string
 	number       atomic.Uint32 // the node's, from its last welcome; 0: it has not said
-	keeper       *dataconn.Keeper
+	keeper       *dataconn.Redialer
 	conn         conn                   // for batches
 	grpcUntil    atomic.Int64           // until when gRPC carries all messages, by the client's clock
 	why          atomic.Pointer[string] // the last stream has ended, or could not be had
@@ -60,7 +60,7 @@ type node struct {
 func newNode(address string, cfg *Config, now func() int64, release func()) *node {
 	n := &node{cfg: cfg, release: release, address: address}
 	n.liveness.now = now
-	n.keeper = dataconn.NewKeeper("a node", firstPause, cfg.Logger.With("addr", address))
+	n.keeper = dataconn.NewRedialer("a node", firstPause, cfg.Logger.With("addr", address))
 	n.keeper.Spread = true
 	n.keeper.Expected = func() bool { return n.isRestarting() || n.beganBeforeThaw() }
 	n.calls = batch.New(batch.Config{

@@ -18,7 +18,7 @@ const maxLinger = 250 * time.Millisecond
 
 // wait goes on when answers have come, or at the time given. Other nodes' answers come by
 // the deadline in any case; those of this node may not.
-func (r *round) wait(until int64) {
+func (r *dispatch) wait(until int64) {
 	if until <= r.now || r.open == 0 {
 		return
 	}
@@ -50,9 +50,9 @@ func (r *round) wait(until int64) {
 	}
 }
 
-// waitsForAnswers reports whether a round with one call waits only for the answer, and not also for its caller to give
+// waitsForAnswers reports whether a dispatch with one call waits only for the answer, and not also for its caller to give
 // up. Watching the caller takes a sixth of a check's CPU time, so it is done only if the deadline is far away.
-func (r *round) waitsForAnswers() bool {
+func (r *dispatch) waitsForAnswers() bool {
 	wait := time.Duration(r.deadline - r.began) // longer than Config.Deadline after a pause or under overload
 	wait = max(wait, r.router.cfg.Deadline)
 	if wait <= maxLinger {
@@ -67,7 +67,7 @@ func (r *round) waitsForAnswers() bool {
 
 // cancelled is context.Canceled when the caller has given up. A deadline that has passed is a
 // failure like another.
-func (r *round) cancelled() error {
+func (r *dispatch) cancelled() error {
 	if r.ctx.Err() == context.Canceled {
 		return context.Canceled
 	}
@@ -75,7 +75,7 @@ func (r *round) cancelled() error {
 }
 
 // alarm goes off at that time.
-func (r *round) alarm(at int64) <-chan time.Time {
+func (r *dispatch) alarm(at int64) <-chan time.Time {
 	if at == never {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (r *round) alarm(at int64) <-chan time.Time {
 }
 
 // receive takes the answers that have come.
-func (r *round) receive() {
+func (r *dispatch) receive() {
 	now := r.router.cfg.Now()
 	arrived := r.inbox.Take(r.arrived)
 	for i := range arrived {
@@ -104,19 +104,19 @@ func (r *round) receive() {
 // ownAnswers receives this node's delayed answers.
 type ownAnswers struct{ owner.Inbox }
 
-func (r *round) ownAnswers() owner.ChargeListener { return ownAnswers{owner.Inbox{Inbox: r.inbox}} }
+func (r *dispatch) ownAnswers() owner.ChargeListener { return ownAnswers{owner.Inbox{Inbox: r.inbox}} }
 
 // errCharged marks an entry of the inbox that is not the answer yet.
 var errCharged = errors.New("the call is counted, and its answer follows")
 
 // Charged notes that a call was counted after it had waited for its partition. If the answer then misses the
-// deadline, the call must not be reported. The round need not wake up, because it reads its inbox before it gives up.
+// deadline, the call must not be reported. The dispatch need not wake up, because it reads its inbox before it gives up.
 func (a ownAnswers) Charged(frame uint64, i int) {
 	a.Put(int(frame)+i, &batch.Answer{Err: errCharged})
 }
 
 // take gives a call its answer.
-func (r *round) take(k int, a *batch.Answer) {
+func (r *dispatch) take(k int, a *batch.Answer) {
 	s, result := &r.states[k], &r.results[k]
 	if errors.Is(a.Err, errCharged) {
 		result.Taken = true
@@ -142,9 +142,9 @@ func (r *round) take(k int, a *batch.Answer) {
 	r.settle(first, owner.GroupEnd(r.calls, first))
 }
 
-// giveUp ends the round. What was put off here, and is not counted yet, never will be.
-// Answers may still come, and so the next round needs another inbox.
-func (r *round) giveUp(why error) {
+// giveUp ends the dispatch. What was put off here, and is not counted yet, never will be.
+// Answers may still come, and so the next dispatch needs another inbox.
+func (r *dispatch) giveUp(why error) {
 	if why == context.DeadlineExceeded {
 		r.awaitOtherNodes()
 	}
@@ -169,14 +169,14 @@ func (r *round) giveUp(why error) {
 
 // awaitOtherNodes takes the answers of other nodes, which come at once when the deadline has passed. Their errors
 // say whether a call may still be counted.
-func (r *round) awaitOtherNodes() {
+func (r *dispatch) awaitOtherNodes() {
 	for r.receive(); r.awaited > r.late; r.receive() {
 		<-r.inbox.Rung()
 	}
 }
 
 // settleAll goes on with calls that were handed over together.
-func (r *round) settleAll(from, end int) {
+func (r *dispatch) settleAll(from, end int) {
 	for next := 0; from < end; from = next {
 		next = owner.GroupEnd(r.calls[:end], from)
 		r.settle(from, next)
@@ -184,7 +184,7 @@ func (r *round) settleAll(from, end int) {
 }
 
 // settle goes on with calls that are joined, or with one, when all answers are there.
-func (r *round) settle(from, end int) {
+func (r *dispatch) settle(from, end int) {
 	for k := from; k < end; k++ {
 		if r.states[k].awaited {
 			return
@@ -197,7 +197,7 @@ func (r *round) settle(from, end int) {
 
 // finish ends the way of calls: each has an owner's verdict, or an error that says why
 // there is none.
-func (r *round) finish(from, end int) {
+func (r *dispatch) finish(from, end int) {
 	r.open -= end - from
 	r.overruleByCarried(from)
 	r.conclude(from, end)
@@ -222,7 +222,7 @@ func (r *round) finish(from, end int) {
 }
 
 // tell gives the caller the answer to an independent call.
-func (r *round) tell(k int) {
+func (r *dispatch) tell(k int) {
 	v, err := r.verdict(k)
 	r.answer(r.states[k].index, v, err)
 }
@@ -230,7 +230,7 @@ func (r *round) tell(k int) {
 // conclude says what an owner has taken: nothing if one of the calls was refused. While the
 // answer to one is missing nobody knows, but for this node of its own: what might never
 // have been taken must not be given back.
-func (r *round) conclude(from, end int) {
+func (r *dispatch) conclude(from, end int) {
 	calls, results := r.calls[from:end], r.results[from:end]
 	refused := owner.Refused(calls, results)
 	r.refused = r.refused || refused && r.joined
@@ -245,7 +245,7 @@ func (r *round) conclude(from, end int) {
 }
 
 // heard notes that an owner has decided.
-func (r *round) heard(s *state) {
+func (r *dispatch) heard(s *state) {
 	took := time.Duration(r.now - r.began)
 	r.router.outage.answered(r.began)
 	switch {
@@ -257,7 +257,7 @@ func (r *round) heard(s *state) {
 }
 
 // verdict answers a call by itself: with its owner's verdict, or on_failure's.
-func (r *round) verdict(k int) (*limit.Verdict, error) {
+func (r *dispatch) verdict(k int) (*limit.Verdict, error) {
 	c, result := &r.calls[k], &r.results[k]
 	kind, err := c.Kind(), result.Err
 	switch {

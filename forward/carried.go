@@ -39,7 +39,7 @@ func (r *Router) deniedByCarried(now int64, c *owner.Call, v *limit.Verdict) boo
 
 // denyCarried finishes a call that was under way while this node moved to another cluster, if a
 // counter that the node brought along denies it.
-func (r *round) denyCarried(k int) bool {
+func (r *dispatch) denyCarried(k int) bool {
 	if !r.deniedSinceMove(k) {
 		return false
 	}
@@ -50,7 +50,7 @@ func (r *round) denyCarried(k int) bool {
 
 // overruleByCarried turns an owner's admission into a denial if this node moved while the call was
 // away, and a counter that the node brought along denies the call. That owner was counting from zero.
-func (r *round) overruleByCarried(k int) {
+func (r *dispatch) overruleByCarried(k int) {
 	movedAt := r.router.carriedUntil.Load() - int64(carriedFor)
 	admitted := r.results[k].Err == nil && r.results[k].Verdict.Allowed
 	if r.began <= movedAt && admitted && r.calls[k].Hold.Kind == algorithm.NoHold {
@@ -60,11 +60,11 @@ func (r *round) overruleByCarried(k int) {
 
 // deniedSinceMove writes a denial to the call's result if a counter from another cluster denies the call.
 // It skips the calls of a request with several limits, because those are charged or refused together.
-func (r *round) deniedSinceMove(k int) bool {
+func (r *dispatch) deniedSinceMove(k int) bool {
 	if !r.router.hasCarried(r.now) || r.joined || r.states[k].here || r.calls[k].Mode != algorithm.Take {
 		return false
 	}
-	moved := r.calls[k] // it may still have the place that its counter had before the move
+	moved := r.calls[k] // it may still have the ID that its counter had before the move
 	r.router.ownerOf(r.router.routes.Load(), &moved)
 	return r.router.deniedByCarried(r.now, &moved, &r.results[k].Verdict)
 }

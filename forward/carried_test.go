@@ -22,7 +22,7 @@ func TestCheckWaitsForTheMove(t *testing.T) {
 			return limit.Verdict{Allowed: true}, nil
 		})})
 		name, rule := f.nameOf(t, other), tokens(t, 10)
-		all := owner.Call{ID: f.cfg.Place.ID(name), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 10}}
+		all := owner.Call{ID: f.cfg.Seed.ID(name), Charge: algorithm.Charge{Counter: name, Rule: rule, Cost: 10}}
 		all.Partition, _, _ = f.Locate(name)
 		time.AfterFunc(12*time.Millisecond, func() {
 			if _, err := answer(f.local, &all); err != nil {

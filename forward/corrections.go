@@ -6,27 +6,27 @@ import (
 )
 
 const (
-	// A round whose looks or calls are unanswered is checked at this interval.
+	// A dispatch whose looks or calls are unanswered is checked at this interval.
 	correctEvery = 10 * time.Millisecond
-	// A pass over the backlog ends when it has found this many rounds unfinished, and the next pass continues from
+	// A pass over the backlog ends when it has found this many dispatches unfinished, and the next pass continues from
 	// there. A node with thousands of late checks would otherwise spend its time polling them.
 	mostUnfinished = 32
-	// mostWaitingLooks bounds the looks of those rounds.
+	// mostWaitingLooks bounds the looks of those dispatches.
 	mostWaitingLooks = 16 << 10
 )
 
-// corrections keeps the looks of rounds that have ended, until the tallies know what became of their requests.
+// corrections keeps the looks of dispatches that have ended, until the tallies know what became of their requests.
 // See [fallback.Inquiry.Correct].
 type corrections struct {
 	router *Router
 
 	mu           sync.Mutex
-	recent       []*looks // rounds that have ended since the last pass
-	backlog      []*looks // rounds that a pass has found unfinished
+	recent       []*looks // dispatches that have ended since the last pass
+	backlog      []*looks // dispatches that a pass has found unfinished
 	waitingLooks int      // of both lists; a timer runs while there are any
 }
 
-// conclude takes over the looks of a round that has ended. What is known already is sent at once, so that it arrives
+// conclude takes over the looks of a dispatch that has ended. What is known already is sent at once, so that it arrives
 // before the client's next request.
 func (cs *corrections) conclude(l *looks) {
 	if cs.correctAll(l) {
@@ -80,7 +80,7 @@ func (cs *corrections) retry() {
 	}
 }
 
-// correctAll sends the corrections of a round that are known by now, and reports whether none is left.
+// correctAll sends the corrections of a dispatch that are known by now, and reports whether none is left.
 func (cs *corrections) correctAll(l *looks) (done bool) {
 	l.receive()
 	now := cs.router.cfg.Now()

@@ -22,7 +22,7 @@ func (r *Router) DecideEach(ctx context.Context, calls []owner.Call, answer func
 	if len(calls) == 0 {
 		return
 	}
-	q := r.newRound()
+	q := r.newDispatch()
 	q.begin(ctx, r, r.cfg.Now(), r.routes.Load(), calls[0].LocalOnly)
 	q.answer = answer
 	for i := range calls {

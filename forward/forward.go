@@ -16,7 +16,7 @@
 //
 //	one, request, each  one call; those of one request; independent ones
 //	plan                owners, and what the deny cache knows
-//	round               each owner is handed its calls
+//	dispatch            each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
 //	look, onfailure     calls without an owner's answer go to package forward/fallback

@@ -208,7 +208,7 @@ func (f backgroundRefunds) Refund(now, chargedAt int64, c *owner.Call, outcome f
 		return
 	}
 	refund := algorithm.Charge{Counter: slices.Clone(c.Counter), Rule: c.Rule, Cost: c.Cost, Mode: algorithm.Refund, Age: time.Duration(max(1, now-chargedAt))}
-	refund.Hold = algorithm.HoldRef{Holder: 1, Serial: f.serial.Add(1), Kind: algorithm.Exact}
+	refund.Hold = algorithm.HoldRef{Requester: 1, Serial: f.serial.Add(1), Kind: algorithm.Exact}
 	id := c.ID
 	f.refunding.Go(func() {
 		f.DecideEach(context.Background(), []owner.Call{{Charge: refund}}, func(_ int, _ *limit.Verdict, err error) {
@@ -226,7 +226,7 @@ func newFixture(t testing.TB, change func(*Config)) *fixture {
 	t.Helper()
 	f := &fixture{local: table(params.Partitions, wall), witness: &witness{}, logs: &safeBuffer{}}
 	cfg := Config{
-		Self: self, Local: tableLocal{f.local}, Known: f.local, Fallback: table(1, wall), Place: owner.NewPlace(1), Now: wall,
+		Self: self, Local: tableLocal{f.local}, Known: f.local, Fallback: table(1, wall), Seed: owner.NewSharedSeed(1), Now: wall,
 		Refunds: backgroundRefunds{f}, Observer: f.witness, Logger: slog.New(slog.NewTextHandler(f.logs, nil)),
 	}
 	if change != nil {

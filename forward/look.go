@@ -11,16 +11,16 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A round sends looks when half of its time has passed without an answer, or as soon as the owner cannot be asked.
+// A dispatch sends looks when half of its time has passed without an answer, or as soon as the owner cannot be asked.
 // Package fallback says what a look is, and which nodes get one. DESIGN.md has an example.
 
-// looks are those of one round.
+// looks are those of one dispatch.
 type looks struct {
 	deadline  int64
-	inbox     *batch.Inbox      // not the round's, which must be empty when the owners have answered
+	inbox     *batch.Inbox      // not the dispatch's, which must be empty when the owners have answered
 	sent      []*fallback.Probe // by their index in the inbox
 	awaited   int
-	inquiries map[int]*fallback.Inquiry // by the round's call; nil for a call that needs no looks
+	inquiries map[int]*fallback.Inquiry // by the dispatch's call; nil for a call that needs no looks
 	failed    []int                     // independent calls whose answers by on_failure wait for the looks
 }
 
@@ -49,20 +49,20 @@ func (l *looks) covers(k int) bool {
 }
 
 // inquiry returns the looks for the k-th call, or nil if there are none.
-func (r *round) inquiry(k int) *fallback.Inquiry {
+func (r *dispatch) inquiry(k int) *fallback.Inquiry {
 	if r.looks == nil {
 		return nil
 	}
 	return r.looks.inquiries[k]
 }
 
-// halfway is when a round that still waits sends its looks.
-func (r *round) halfway() int64 { return r.began + (r.deadline-r.began)/2 }
+// halfway is when a dispatch that still waits sends its looks.
+func (r *dispatch) halfway() int64 { return r.began + (r.deadline-r.began)/2 }
 
-// lookDeadline returns by when the round's looks have to be answered. If this node was itself stalled and sends them
+// lookDeadline returns by when the dispatch's looks have to be answered. If this node was itself stalled and sends them
 // late, they still get half of a deadline, as far as the caller waits. Otherwise the node's share would decide,
 // although the owner's answer is probably just waiting to be read.
-func (r *round) lookDeadline() int64 {
+func (r *dispatch) lookDeadline() int64 {
 	half := int64(r.router.cfg.Deadline) / 2
 	if r.now < r.halfway()+half/2 {
 		return r.deadline
@@ -75,7 +75,7 @@ func (r *round) lookDeadline() int64 {
 }
 
 // lookIfSlow sends looks for all calls that are still open at the halfway point.
-func (r *round) lookIfSlow() {
+func (r *dispatch) lookIfSlow() {
 	if r.slow || r.now < r.halfway() {
 		return
 	}
@@ -89,7 +89,7 @@ func (r *round) lookIfSlow() {
 
 // lookAfterFailure sends a look for a call whose owner has failed. It includes the other calls for that
 // owner, so that they do not wait for their looks one after another.
-func (r *round) lookAfterFailure(failed int) {
+func (r *dispatch) lookAfterFailure(failed int) {
 	if r.looks.covers(failed) {
 		return
 	}
@@ -106,7 +106,7 @@ func (r *round) lookAfterFailure(failed int) {
 }
 
 // look sends the looks for one call, if they can make a difference.
-func (r *round) look(k int) {
+func (r *dispatch) look(k int) {
 	if r.looks.covers(k) {
 		return
 	}
@@ -138,7 +138,7 @@ func (r *round) look(k int) {
 	}
 }
 
-func (r *round) ownerState(k int) fallback.OwnerState {
+func (r *dispatch) ownerState(k int) fallback.OwnerState {
 	if k >= len(r.states) { // askOwner keeps no state
 		return fallback.Awaited
 	}
@@ -167,7 +167,7 @@ func (l *looks) send(p *fallback.Probe, to Peer) {
 
 // putOff reports whether the answer to an independent call has to wait for looks. answerPutOff gives it
 // when the other calls are finished, so that it does not hold them up.
-func (r *round) putOff(k int) bool {
+func (r *dispatch) putOff(k int) bool {
 	if r.results[k].Err == nil || r.looks == nil || r.looks.awaited == 0 {
 		return false
 	}
@@ -175,7 +175,7 @@ func (r *round) putOff(k int) bool {
 	return true
 }
 
-func (r *round) answerPutOff() {
+func (r *dispatch) answerPutOff() {
 	if r.looks == nil {
 		return
 	}
@@ -185,7 +185,7 @@ func (r *round) answerPutOff() {
 }
 
 // awaitLooks waits for the answers to all looks, which come by the deadline.
-func (r *round) awaitLooks() {
+func (r *dispatch) awaitLooks() {
 	l := r.looks
 	for l != nil && l.awaited > 0 && r.cancelled() == nil {
 		select {
@@ -198,7 +198,7 @@ func (r *round) awaitLooks() {
 
 // cancellation is closed when the caller gives up. It is nil once the caller's deadline has passed:
 // the answers to looks may be there by then, and the missing answers follow at once.
-func (r *round) cancellation() <-chan struct{} {
+func (r *dispatch) cancellation() <-chan struct{} {
 	if r.ctx.Err() != nil && r.cancelled() == nil {
 		return nil
 	}

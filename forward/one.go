@@ -20,7 +20,7 @@ import (
 // Refund that cannot be delivered is lost, and a *limit.RefundError says why; to make up a
 // verdict would hide that.
 //
-// What this node decides at once, as it does most of its own calls, needs no round.
+// What this node decides at once, as it does most of its own calls, needs no dispatch.
 func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) error {
 	now, t := r.cfg.Now(), r.routes.Load()
 	to := r.locate(now, t, c, v)
@@ -37,7 +37,7 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 			return nil
 		}
 	}
-	q := r.newRound()
+	q := r.newDispatch()
 	defer q.release()
 	q.begin(ctx, r, now, t, c.LocalOnly)
 	if late != nil {
@@ -52,9 +52,9 @@ func (r *Router) Decide(ctx context.Context, c *owner.Call, v *limit.Verdict) er
 }
 
 // askOwner asks the owner of a call, and waits for nothing but the answer. That is the way
-// of nearly all calls of other nodes: a round touches three times the memory, which other
+// of nearly all calls of other nodes: a dispatch touches three times the memory, which other
 // goroutines have pushed out of the processor's cache when the answer comes.
-func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
+func (r *dispatch) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 	peer := r.routes.peers[to]
 	if peer == nil || r.cancelled() != nil || r.now >= r.deadline {
 		return owner.ErrNotHolder
@@ -78,7 +78,7 @@ func (r *round) askOwner(c *owner.Call, to int, v *limit.Verdict) error {
 }
 
 // takeOnly writes the verdict of the only call into v, if the answer has arrived.
-func (r *round) takeOnly(v *limit.Verdict) (arrived bool, err error) {
+func (r *dispatch) takeOnly(v *limit.Verdict) (arrived bool, err error) {
 	arrived, err = r.inbox.TakeOne(v)
 	r.now = r.router.cfg.Now()
 	if !arrived && r.now >= r.halfway() {
@@ -87,11 +87,11 @@ func (r *round) takeOnly(v *limit.Verdict) (arrived bool, err error) {
 	return arrived, err
 }
 
-// goOn has the only call of a round decided. err is what its owner has answered already; with
+// goOn has the only call of a dispatch decided. err is what its owner has answered already; with
 // owner.ErrNotHolder the owner is still to be asked.
-func (r *round) goOn(c *owner.Call, to int, v *limit.Verdict, err error) error {
+func (r *dispatch) goOn(c *owner.Call, to int, v *limit.Verdict, err error) error {
 	r.grow(1)
-	r.place(0, c, to)
+	r.assign(0, c, to)
 	if err == owner.ErrNotHolder {
 		r.send(0, 1)
 	} else {

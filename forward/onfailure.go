@@ -58,7 +58,7 @@ func (c clusterView) Tell(now int64, to membership.NodeID, correction *owner.Cal
 }
 
 // decideTogether gives verdicts to the calls from first to end, which are those of one request.
-func (r *round) decideTogether(first, end int) {
+func (r *dispatch) decideTogether(first, end int) {
 	for k := first; k < end; k++ {
 		if r.results[k].Err != nil {
 			r.noteFailure(k)
@@ -69,7 +69,7 @@ func (r *round) decideTogether(first, end int) {
 	r.router.decider.Finish(r.router.cfg.Now(), &request)
 }
 
-func (r *round) fallbackRequest(first, end int) fallback.Request {
+func (r *dispatch) fallbackRequest(first, end int) fallback.Request {
 	return fallback.Request{
 		Began:   r.began,
 		Calls:   r.calls[first:end],
@@ -78,7 +78,7 @@ func (r *round) fallbackRequest(first, end int) fallback.Request {
 	}
 }
 
-func (r *round) failure(k int) fallback.Failure {
+func (r *dispatch) failure(k int) fallback.Failure {
 	return fallback.Failure{
 		Inquiry:     r.inquiry(k),
 		OwnerIsBusy: mayBeLoad(r.results[k].Err) && !r.router.routes.Load().seemsDown(r.states[k].node),
@@ -87,7 +87,7 @@ func (r *round) failure(k int) fallback.Failure {
 }
 
 // noteFailure tells the observer and the log that the k-th call has no owner's verdict.
-func (r *round) noteFailure(k int) {
+func (r *dispatch) noteFailure(k int) {
 	err := r.results[k].Err
 	r.router.cfg.Observer.ForwardFailed(Reason(err))
 	r.router.outage.failed(r.began, r.states[k].node, err)

@@ -46,7 +46,7 @@ func (l *lateCalls) overloaded(now int64) bool {
 func (r *Router) OwnersAreOverloaded(now int64) bool { return r.lateCalls.overloaded(now) }
 
 // isLateFromOverload reports whether the k-th call is late because of load, and not because a node has failed.
-func (r *round) isLateFromOverload(k int, t *routes) bool {
+func (r *dispatch) isLateFromOverload(k int, t *routes) bool {
 	awaited := k >= len(r.states) || r.states[k].awaited
 	if len(t.peers) == 0 || !awaited && !mayBeLoad(r.results[k].Err) {
 		return false

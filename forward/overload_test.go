@@ -174,7 +174,7 @@ func TestANodeWithoutPeersSeesNoOverload(t *testing.T) {
 		charge := algorithm.Charge{Counter: []byte("alice"), Rule: daily(t, 1000), Cost: 1}
 		for _, state := range []string{"without a ring", "alone in its ring"} {
 			for range 2 * mostLateCallsWhenBusy {
-				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), lookAgain+time.Millisecond)
+				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), searchPause+time.Millisecond)
 				f.Decide(ctx, &charge)
 				cancel()
 			}
@@ -200,7 +200,7 @@ func TestAnOverloadedStandbyHeedsItsOwnTally(t *testing.T) {
 		peer := new(latePeer)
 		f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
 		call := unitOf(f.nameWithStandby(t, other, self), daily(t, 12))
-		call.ID = f.cfg.Place.ID(call.Counter)
+		call.ID = f.cfg.Seed.ID(call.Counter)
 		call.Partition, _, _ = f.Locate(call.Counter)
 		for range 12 {
 			look := fallback.Look(&call)

@@ -80,7 +80,7 @@ func TestHowLongAResumedNodeWaits(t *testing.T) {
 		{"almost caught up", silent{}, catchUpTime - DefaultDeadline, time.Hour, 2 * DefaultDeadline},
 		{"caught up", silent{}, catchUpTime, time.Hour, DefaultDeadline},
 		{"caller's timeout", silent{}, 0, 12 * time.Millisecond, 12 * time.Millisecond},
-		{"nobody has the counter", refusing, 0, time.Hour, DefaultDeadline - lookAgain},
+		{"nobody has the counter", refusing, 0, time.Hour, DefaultDeadline - searchPause},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {

@@ -8,14 +8,14 @@ import (
 
 // plan takes in the calls that owners have to be asked for: those of one owner side by
 // side, and this node's last, for while it decides, the others do, too.
-func (r *round) plan(calls []owner.Call, join bool) {
+func (r *dispatch) plan(calls []owner.Call, join bool) {
 	r.sort()
 	for i, to := range r.owners {
 		if to == answered {
 			continue
 		}
 		at := &r.ends[r.turn(to)]
-		r.place(*at, &calls[i], to)
+		r.assign(*at, &calls[i], to)
 		r.states[*at].index = i
 		*at++
 	}
@@ -25,9 +25,9 @@ func (r *round) plan(calls []owner.Call, join bool) {
 	}
 }
 
-// place fills in what is known of a call; its result is empty since the last release. A
+// assign fills in what is known of a call; its result is empty since the last release. A
 // literal would be made elsewhere and copied.
-func (r *round) place(k int, c *owner.Call, to int) {
+func (r *dispatch) assign(k int, c *owner.Call, to int) {
 	r.calls[k] = *c
 	s := &r.states[k]
 	*s = state{}
@@ -36,7 +36,7 @@ func (r *round) place(k int, c *owner.Call, to int) {
 }
 
 // sort makes room for the calls, and leaves in ends where those of each owner begin.
-func (r *round) sort() {
+func (r *dispatch) sort() {
 	r.ends = append(r.ends[:0], make([]int, len(r.routes.peers)+2)...)
 	for _, to := range r.owners {
 		if to != answered {
@@ -52,15 +52,15 @@ func (r *round) sort() {
 }
 
 // grow makes room for so many calls.
-func (r *round) grow(n int) {
+func (r *dispatch) grow(n int) {
 	r.calls = slices.Grow(r.calls, n)[:n]
 	r.results = slices.Grow(r.results, n)[:n]
 	r.states = slices.Grow(r.states, n)[:n]
 	r.open = n
 }
 
-// turn is an owner's place in the order in which they are asked.
-func (r *round) turn(to int) int {
+// turn is an owner's position in the order in which they are asked.
+func (r *dispatch) turn(to int) int {
 	if to == r.routes.self && to != none {
 		return len(r.ends) - 1
 	}

@@ -51,7 +51,7 @@ func (r *Router) Refunded(id owner.ID) {
 	r.decider.NoteRefunded(r.cfg.Now(), id)
 }
 
-// noteExtended records the extended deadline of a round for AwaitAnswers.
+// noteExtended records the extended deadline of a dispatch for AwaitAnswers.
 func (r *Router) noteExtended(deadline int64) {
 	latest := r.extendedUntil.Load()
 	for latest < deadline && !r.extendedUntil.CompareAndSwap(latest, deadline) {
@@ -67,7 +67,7 @@ func (r *Router) AwaitAnswers() {
 	defer ticker.Stop()
 	extended := time.Duration(r.extendedUntil.Load() - r.cfg.Now())
 	longest := max(r.cfg.Deadline, extended) + 10*step
-	for waited := time.Duration(0); r.openRounds.Load() > 0 && waited < longest; waited += step {
+	for waited := time.Duration(0); r.openDispatches.Load() > 0 && waited < longest; waited += step {
 		<-ticker.C
 	}
 }

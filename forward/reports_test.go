@@ -218,7 +218,7 @@ func TestARefundEndsACachedDenial(t *testing.T) {
 		call := p.call(t, "x", other, third, response{denies: true})
 		p.decideOne(t.Context(), call)
 		before := p.decideOne(t.Context(), call).Source
-		p.Refunded(p.cfg.Place.ID(call.Counter))
+		p.Refunded(p.cfg.Seed.ID(call.Counter))
 		if after := p.decideOne(t.Context(), call).Source; before != limit.SourceDenyCache || after != limit.SourceForwarded {
 			t.Errorf("the source is %v before the refund, and %v after it", before, after)
 		}

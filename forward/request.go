@@ -45,7 +45,7 @@ func (r *Router) decideAll(ctx context.Context, calls []owner.Call, verdicts []l
 	if len(calls) == 0 {
 		return nil
 	}
-	q := request{round: r.newRound(), all: calls, verdicts: verdicts, viewOnly: refused}
+	q := request{dispatch: r.newDispatch(), all: calls, verdicts: verdicts, viewOnly: refused}
 	defer q.release()
 	q.begin(ctx, r, r.cfg.Now(), r.routes.Load(), calls[0].LocalOnly)
 	q.joined = true
@@ -60,13 +60,13 @@ func (r *Router) decideAll(ctx context.Context, calls []owner.Call, verdicts []l
 	if r.leases != nil && (err != nil || q.refused || owner.Refused(q.calls, q.results)) {
 		q.returnLeased()
 	}
-	q.report()
+	q.deliver()
 	return err
 }
 
-// request is the calls of one request, and the round that takes them to their owners.
+// request is the calls of one request, and the dispatch that takes them to their owners.
 type request struct {
-	*round
+	*dispatch
 	all      []owner.Call // the caller's
 	verdicts []limit.Verdict
 	viewOnly bool // the request came through ViewAll
@@ -186,9 +186,9 @@ func (q *request) returnLeased() {
 	}
 }
 
-// report hands the verdicts to the caller, and keeps views of those that others have
+// deliver hands the verdicts to the caller, and keeps views of those that others have
 // given.
-func (q *request) report() {
+func (q *request) deliver() {
 	var now int64 // once it is wanted
 	mayBlock := !q.viewOnly && hasBlockFor(q.all)
 	for k := range q.calls {

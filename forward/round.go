@@ -13,12 +13,12 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// round takes calls to their owners. Its one goroutine is the caller's: it hands each
+// dispatch takes calls to their owners. Its one goroutine is the caller's: it hands each
 // owner its calls in one go, waits for all answers in one inbox, and asks anew for the
 // calls that nobody has counted; see search.go.
 //
 // Calls that are joined are asked for together and have one fate, until they are parted.
-type round struct {
+type dispatch struct {
 	router   *Router
 	ctx      context.Context
 	began    int64 // when the calls were made: Unix nanoseconds, as all times here
@@ -71,27 +71,27 @@ type state struct {
 // never is later than any time.
 const never = math.MaxInt64
 
-// newRound makes a round, or takes one that was used.
-func (r *Router) newRound() *round {
-	r.openRounds.Add(1)
-	if q, ok := r.rounds.Get().(*round); ok {
+// newDispatch makes a dispatch, or takes one that was used.
+func (r *Router) newDispatch() *dispatch {
+	r.openDispatches.Add(1)
+	if q, ok := r.dispatches.Get().(*dispatch); ok {
 		return q
 	}
-	return &round{inbox: batch.NewInbox()}
+	return &dispatch{inbox: batch.NewInbox()}
 }
 
 // begin is for calls that were made now, and whose owners are those of t.
-func (r *round) begin(ctx context.Context, router *Router, now int64, t *routes, localOnly bool) {
+func (r *dispatch) begin(ctx context.Context, router *Router, now int64, t *routes, localOnly bool) {
 	r.router, r.ctx, r.began, r.now, r.routes = router, ctx, now, now, t
 	r.deadline = router.deadline(ctx, now)
 	if localOnly {
-		r.deadline = 0 // after the deadline, a round asks no other node and waits for nothing
+		r.deadline = 0 // after the deadline, a dispatch asks no other node and waits for nothing
 	}
 	r.inbox.RemindAt = r.halfway()
 }
 
 // release lets go of what is the caller's. What counts calls is 0 when none is open.
-func (r *round) release() {
+func (r *dispatch) release() {
 	if r.looks != nil {
 		r.router.corrections.conclude(r.looks)
 	}
@@ -102,14 +102,14 @@ func (r *round) release() {
 	r.slow = false
 	r.looks = nil
 	r.ctx, r.answer, r.joined, r.refused = nil, nil, false, false
-	r.router.openRounds.Add(-1)
-	r.router.rounds.Put(r)
+	r.router.openDispatches.Add(-1)
+	r.router.dispatches.Put(r)
 }
 
 // run returns when each call has an owner's verdict, or an error: then on_failure is to
 // answer. Of a request all owners have answered before anything is asked anew, for one of
 // them may have refused it.
-func (r *round) run() {
+func (r *dispatch) run() {
 	r.ask()
 	for r.joined && r.awaited > 0 {
 		r.inbox.Gather(r.awaited, r.router.cfg.Now)
@@ -122,7 +122,7 @@ func (r *round) run() {
 }
 
 // ask hands the calls that are due to their owners.
-func (r *round) ask() {
+func (r *dispatch) ask() {
 	if len(r.due) == 0 {
 		return
 	}
@@ -157,7 +157,7 @@ func (r *round) ask() {
 }
 
 // sendAll sends the calls that have these indexes. Adjacent calls with the same owner go together.
-func (r *round) sendAll(ready []int) {
+func (r *dispatch) sendAll(ready []int) {
 	for from, end := 0, 0; from < len(ready); from = end {
 		first := ready[from]
 		for end = from + 1; end < len(ready) && ready[end] == first+end-from && r.alike(first, ready[end]); end++ {
@@ -166,13 +166,13 @@ func (r *round) sendAll(ready []int) {
 	}
 }
 
-func (r *round) alike(a, b int) bool {
+func (r *dispatch) alike(a, b int) bool {
 	x, y := &r.states[a], &r.states[b]
 	return x.node == y.node && x.rules == y.rules
 }
 
 // prepare has a call ready to be sent.
-func (r *round) prepare(k int) {
+func (r *dispatch) prepare(k int) {
 	c, s := &r.calls[k], &r.states[k]
 	if s.anew {
 		s.anew, s.hinted, s.rules = false, false, false
@@ -195,7 +195,7 @@ func (s *state) leadTo(to int) {
 
 // send asks one node, if there is time: what is charged for a caller who has given up
 // already would be lost. This node answers at once, and at first needs none.
-func (r *round) send(from, end int) {
+func (r *dispatch) send(from, end int) {
 	switch s := &r.states[from]; {
 	case s.here && (r.now == r.began || r.now < r.deadline):
 		r.decideHere(from, end)
@@ -217,21 +217,21 @@ func (r *round) send(from, end int) {
 }
 
 // fail answers calls in the place of the node that was not asked.
-func (r *round) fail(from, end int, why error) {
+func (r *dispatch) fail(from, end int, why error) {
 	for k := from; k < end; k++ {
 		r.results[k] = owner.Result{Err: why}
 	}
 	r.settleAll(from, end)
 }
 
-func (r *round) decideHere(from, end int) {
+func (r *dispatch) decideHere(from, end int) {
 	calls, results := r.calls[from:end], r.results[from:end]
 	r.router.cfg.Local.DecideFrame(r.router.cfg.Now(), r.deadline, calls, results, r.ownAnswers(), uint64(from))
 	r.decidedHere(from, end)
 }
 
 // decidedHere goes on with calls that this node has answered, or put off.
-func (r *round) decidedHere(from, end int) {
+func (r *dispatch) decidedHere(from, end int) {
 	for k := from; k < end; k++ {
 		if r.results[k].Err == owner.ErrLater {
 			r.await(k)
@@ -241,7 +241,7 @@ func (r *round) decidedHere(from, end int) {
 }
 
 // await leaves the answer to a call to the inbox.
-func (r *round) await(k int) {
+func (r *dispatch) await(k int) {
 	s := &r.states[k]
 	s.awaited = true
 	r.awaited++

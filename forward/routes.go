@@ -60,7 +60,7 @@ func (t *routes) peerOf(id membership.NodeID) Peer {
 
 // ownerOf fills in where a call's counter lies, and returns the index of its owner.
 func (r *Router) ownerOf(t *routes, c *owner.Call) (to int) {
-	c.ID = r.cfg.Place.ID(c.Counter)
+	c.ID = r.cfg.Seed.ID(c.Counter)
 	c.Partition, to = t.locate(c.ID.Hi)
 	return to
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// lookAgain is how long to wait before asking again who holds a counter: about
+// searchPause is how long to wait before asking again who holds a counter: about
 // as long as a partition takes to change hands.
-const lookAgain = 5 * time.Millisecond
+const searchPause = 5 * time.Millisecond
 
 // firstOwner is how long a call may hope for an owner where nobody owns anything. Later this node
 // waits for others, perhaps for long, and its callers need not wait with it.
@@ -20,7 +20,7 @@ const firstOwner = time.Second
 // search has calls asked for again that nobody has counted, and says whether it does.
 // Views differ for a while after a change, so the node that the ring names may not hold a
 // counter.
-func (r *round) search(from, end int, why error) bool {
+func (r *dispatch) search(from, end int, why error) bool {
 	s := &r.states[from]
 	switch {
 	case why == ErrUnknownRule && !s.rules:
@@ -34,22 +34,22 @@ func (r *round) search(from, end int, why error) bool {
 			r.askAgain(k, 0)
 		}
 	case uncounted(why):
-		return r.lookElsewhere(from, why)
+		return r.askElsewhere(from, why)
 	default:
 		return false
 	}
 	return true
 }
 
-func (r *round) askAgain(k int, at int64) {
+func (r *dispatch) askAgain(k int, at int64) {
 	r.states[k].at, r.results[k] = at, owner.Result{}
 	r.due = append(r.due, k)
 }
 
-// lookElsewhere has one call asked for at another node: at the one that the answer names,
-// but for one hint to each look; by the ring, if there is a new one; else by the ring that
+// askElsewhere has one call asked for at another node: at the one that the answer names,
+// but for one hint to each attempt; by the ring, if there is a new one; else by the ring that
 // there is in a while. It says no when there is no time left.
-func (r *round) lookElsewhere(k int, why error) bool {
+func (r *dispatch) askElsewhere(k int, why error) bool {
 	r.now = r.router.cfg.Now()
 	s, at := &r.states[k], r.now
 	elsewhere, _ := errors.AsType[*transfer.NotMine](why)
@@ -63,7 +63,7 @@ func (r *round) lookElsewhere(k int, why error) bool {
 	hinted := elsewhere != nil && !s.hinted && elsewhere.Hint != ""
 	unchanged := r.router.routes.Load() == s.routes
 	if !hinted && unchanged {
-		at += int64(lookAgain)
+		at += int64(searchPause)
 	}
 	if at >= r.searchDeadline(hinted) || unchanged && s.routes.empty != 0 && r.now-s.routes.empty >= int64(firstOwner) {
 		return false
@@ -81,7 +81,7 @@ func (r *round) lookElsewhere(k int, why error) bool {
 
 // searchDeadline is when the search for a counter ends. After a pause or under overload, a call may use its extra time
 // to follow a hint. It may not use that time to poll, because more attempts would only keep the node from catching up.
-func (r *round) searchDeadline(hinted bool) int64 {
+func (r *dispatch) searchDeadline(hinted bool) int64 {
 	if hinted {
 		return r.deadline
 	}
@@ -89,7 +89,7 @@ func (r *round) searchDeadline(hinted bool) int64 {
 }
 
 // next is when the next call is due.
-func (r *round) next() int64 {
+func (r *dispatch) next() int64 {
 	if len(r.due) == 0 {
 		return never
 	}

@@ -182,7 +182,7 @@ func (w *clumsy) looksAt(i int, looks []int) (now []int) {
 		if look == i-1 && hintOf(last) == q.node && q.at == last.at+int64(last.reply.takes) {
 			now = append(now, look)
 		}
-		if !slices.Contains(now, i) && (q.by != w.asked[look].by || q.at >= last.at+int64(last.reply.takes+lookAgain)) {
+		if !slices.Contains(now, i) && (q.by != w.asked[look].by || q.at >= last.at+int64(last.reply.takes+searchPause)) {
 			now = append(now, i)
 		}
 	}

@@ -80,7 +80,7 @@ func TestNotMineEndsAtTheDeadline(t *testing.T) {
 		})
 		start := time.Now()
 		v := f.take(t, f.nameOf(t, other), withFailure(tokens(t, 10), limit.FailDeny), 1)
-		if took := time.Since(start); took > DefaultDeadline || took < DefaultDeadline-2*lookAgain {
+		if took := time.Since(start); took > DefaultDeadline || took < DefaultDeadline-2*searchPause {
 			t.Errorf("took %v", took)
 		}
 		if v.Allowed || v.Reason != limit.Unavailable || v.Source != limit.SourceFallback {

@@ -10,7 +10,7 @@ import (
 // whether that has acknowledged it. If not, the answer may come into answers, at the hold's serial. To repeat it is
 // the caller's affair, by DecideEach. With fallback, on_failure: local has admitted the hold, and is told as well.
 func (r *Router) Settle(c owner.Call, fallback bool, answers *batch.Inbox) (acknowledged bool) {
-	q, now, t := r.newRound(), r.cfg.Now(), r.routes.Load()
+	q, now, t := r.newDispatch(), r.cfg.Now(), r.routes.Load()
 	q.router = r
 	defer q.release()
 	q.grow(1)

@@ -183,7 +183,7 @@ func TestTakenOrNotKnown(t *testing.T) {
 	} {
 		calls := make([]owner.Call, len(c.results))
 		calls[len(calls)-1].Shadow = c.shadow
-		r := round{calls: calls, results: c.results}
+		r := dispatch{calls: calls, results: c.results}
 		r.conclude(0, len(calls))
 		for i, r := range c.results {
 			if r.Taken != (c.taken[i] == 'y') {

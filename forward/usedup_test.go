@@ -119,7 +119,7 @@ func TestRememberedDenialYieldsToTheOwner(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			f, o := withFlakyOwner(t)
 			c := owner.Call{Charge: algorithm.Charge{Counter: f.nameOf(t, other), Rule: daily(t, 10), Cost: 5, Mode: algorithm.Refund}}
-			c.ID = f.cfg.Place.ID(c.Counter)
+			c.ID = f.cfg.Seed.ID(c.Counter)
 			c.Partition, _, _ = f.Locate(c.Counter)
 			f.take(t, c.Counter, c.Rule, 10)
 			f.take(t, c.Counter, c.Rule, 1) // denied

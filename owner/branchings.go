@@ -9,7 +9,7 @@ import (
 // Branchings lie in a map beside the counters. A check looks at the map only if its counter's slot says so.
 
 const (
-	branchShare = 16 // branchings get at most this part of the memory
+	branchDivisor = 16 // branchings get at most this part of the memory
 
 	branchingBytes = 112 // including an entry of the map
 	branchBytes    = int64(unsafe.Sizeof(branch{}))
@@ -51,7 +51,7 @@ func (t *Table) keepBranching(p *partition, s *slot, now int64, b *branching) {
 }
 
 func (t *Table) hasRoomForBranches(bytes int64) bool {
-	return t.branchBytes.Load()+bytes <= t.memory.max/branchShare && !t.memory.tight()
+	return t.branchBytes.Load()+bytes <= t.memory.max/branchDivisor && !t.memory.tight()
 }
 
 // storeBranching makes b the branching of a counter. Without room, the counter loses its lines.

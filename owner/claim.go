@@ -13,9 +13,9 @@ const (
 	MaxClaims = 1024
 )
 
-// A Claim is a waiter's place in the line of a counter. A Peek with a Claim leaves or renews it, for the call's cost.
-// A Take with a Claim does the same, and ends the claim if it is charged. Both pass only if their cost fits beside the
-// claims of earlier rank.
+// A Claim is a waiter's position among the waiters of a counter. A Peek with a Claim leaves or renews it, for the
+// call's cost. A Take with a Claim does the same, and ends the claim if it is charged. Both pass only if their cost
+// fits beside the claims of earlier rank.
 //
 // The durations count from the call, so that the nodes' clocks need not agree.
 type Claim struct {

@@ -30,10 +30,10 @@ func (p *partition) isRunning(c *Call) bool {
 	if c.Hold.Kind == algorithm.Resumed {
 		return true
 	}
-	if c.Hold.Kind == algorithm.NoHold || p.holds == nil || p.holds.holders[c.Hold.Holder] == nil {
+	if c.Hold.Kind == algorithm.NoHold || p.holds == nil || p.holds.requesters[c.Hold.Requester] == nil {
 		return false
 	}
-	h, known := p.holds.holders[c.Hold.Holder].running.m[c.Hold.Serial]
+	h, known := p.holds.requesters[c.Hold.Requester].running.m[c.Hold.Serial]
 	return known && h.state != Doubtful
 }
 
@@ -46,8 +46,8 @@ func (t *Table) decideLast(p *partition, now int64, kind Kind, cs *claims, c *Ca
 	if cs.units == 0 && !isClosed {
 		return t.decideByKind(p, now, kind, c, v)
 	}
-	look := c.asPeek()
-	if err := t.decideByKind(p, now, KindPeek, &look, v); err != nil {
+	peek := c.asPeek()
+	if err := t.decideByKind(p, now, KindPeek, &peek, v); err != nil {
 		return err
 	}
 	if v.Allowed && (isClosed || !c.Rule.FitsBehind(v, c.Cost, cs.units)) {
@@ -72,8 +72,8 @@ func denyForClaims(v *limit.Verdict) {
 
 // decideWaiter answers a Take or a Peek that has a claim.
 func (t *Table) decideWaiter(p *partition, now int64, kind Kind, c *Call, v *limit.Verdict) error {
-	look := c.asPeek()
-	if err := t.decideByKind(p, now, KindPeek, &look, v); err != nil {
+	peek := c.asPeek()
+	if err := t.decideByKind(p, now, KindPeek, &peek, v); err != nil {
 		return err
 	}
 	cs := p.openClaims(c)
@@ -154,15 +154,15 @@ func (t *Table) waitBehind(p *partition, now, ahead int64, c *Call, v *limit.Ver
 
 // peekRoom returns the verdict for a cost without the counter's claims. Unlike a Peek, it asks no other region for units.
 func (t *Table) peekRoom(p *partition, now int64, id ID, rule *algorithm.Rule, cost int64) (v limit.Verdict) {
-	look := Call{ID: id, Charge: algorithm.Charge{Rule: rule, Cost: cost, Mode: algorithm.Peek}}
+	peek := Call{ID: id, Charge: algorithm.Charge{Rule: rule, Cost: cost, Mode: algorithm.Peek}}
 	at, found := p.find(id)
 	if found {
-		t.decideHeld(p, now, at.slot(), p.inUse(id), &look, &v)
+		t.decideHeld(p, now, at.slot(), p.inUse(id), &peek, &v)
 	} else {
 		v = rule.Peek(algorithm.State{}, now, cost)
 	}
 	if rule.IsPart() {
-		t.besideOtherRegions(p, now, &look, &v)
+		t.besideOtherRegions(p, now, &peek, &v)
 	}
 	return v
 }

@@ -124,24 +124,24 @@ func (p *partition) openClaims(c *Call) *claims {
 
 // enterClaim adds a claim, or replaces the same waiter's claim, and returns how many claims are ahead of it. Without
 // room, it takes the place of the last claim, so that a flood of later waiters cannot keep an early one out.
-func (t *Table) enterClaim(cs *claims, k claim) (place int) {
+func (t *Table) enterClaim(cs *claims, k claim) (index int) {
 	had := cs.find(k.waiter)
 	if had >= 0 && cs.inOrder[had].rank == k.rank {
 		cs.inOrder[had] = k
 		return had
 	}
 	cs.remove(k.waiter)
-	place, _ = slices.BinarySearchFunc(cs.inOrder, k, claim.compare)
+	index, _ = slices.BinarySearchFunc(cs.inOrder, k, claim.compare)
 	if had < 0 && !t.hasRoomForClaim(cs) {
 		last := len(cs.inOrder) - 1
-		if place > last {
-			return place
+		if index > last {
+			return index
 		}
 		cs.inOrder[last].wake()
 		cs.inOrder = cs.inOrder[:last]
 	}
-	cs.inOrder = slices.Insert(cs.inOrder, place, k)
-	return place
+	cs.inOrder = slices.Insert(cs.inOrder, index, k)
+	return index
 }
 
 // hasRoomForClaim reports whether a counter may have another claim. All claims together get at most half of the room

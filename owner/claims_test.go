@@ -107,7 +107,7 @@ func (m *claimsModel) drawCall(t *rapid.T) *Call {
 	c := m.call(mode, m.rule.CostOf(rapid.Int64Range(1, 4).Draw(t, "cost")))
 	if mode == algorithm.Take && (m.rule.Holds() || rapid.Bool().Draw(t, "holds")) {
 		m.serial++
-		c.Hold = algorithm.HoldRef{Holder: 1, Serial: m.serial, Kind: algorithm.Exact}
+		c.Hold = algorithm.HoldRef{Requester: 1, Serial: m.serial, Kind: algorithm.Exact}
 	}
 	return c
 }
@@ -277,7 +277,7 @@ func TestTheWaitOfAClaimIncludesThoseAhead(t *testing.T) {
 		for serial := range uint64(2) {
 			take := *c
 			if c.Rule.Holds() {
-				take.Hold = algorithm.HoldRef{Holder: 1, Serial: serial, Kind: algorithm.Exact}
+				take.Hold = algorithm.HoldRef{Requester: 1, Serial: serial, Kind: algorithm.Exact}
 			}
 			answer(tab, start, &take)
 		}
@@ -343,7 +343,7 @@ func TestAFloodOfClaimsLeavesRoomForHolds(t *testing.T) {
 	if v, standing := claimAt(t, tab, start, *c, 1, nil); !v.Allowed || standing.Claims != 0 {
 		t.Errorf("a waiter without room gets %+v and %+v", v, standing)
 	}
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	if v, err := answer(tab, start, c); !v.Allowed {
 		t.Errorf("a hold gets %+v, %v", v, err)
 	}
@@ -357,11 +357,11 @@ func TestARunningRequestPassesClaims(t *testing.T) {
 	tab := holding(Config{})
 	c := on(tab, "model", mustRule(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 1}))
 	repeated := *c
-	repeated.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	repeated.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	answer(tab, start, &repeated)
 	claimAt(t, tab, start, *c, 1, nil)
 	resumed := *c
-	resumed.Hold = algorithm.HoldRef{Holder: 1, Serial: 2, Kind: algorithm.Resumed}
+	resumed.Hold = algorithm.HoldRef{Requester: 1, Serial: 2, Kind: algorithm.Resumed}
 	for _, running := range []*Call{&repeated, &resumed} {
 		if v, _ := answer(tab, start, running); !v.Allowed {
 			t.Errorf("%+v gets %+v", running.Hold, v)

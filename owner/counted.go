@@ -8,8 +8,8 @@ import (
 // A CountedReport identifies a fallback report that a counter contains. It travels with every copy of the counter.
 // If the owner fails before it confirms the report, the next owner therefore recognizes the report when it is repeated.
 type CountedReport struct {
-	Holder, Serial uint64
-	Cost           int64 // 0 for a refund
+	Requester, Serial uint64
+	Cost              int64 // 0 for a refund
 }
 
 const (
@@ -39,20 +39,20 @@ type rememberedReport struct {
 	since int64
 }
 
-func (cr *countedReports) has(id ID, holder, serial uint64) bool {
+func (cr *countedReports) has(id ID, requester, serial uint64) bool {
 	return slices.ContainsFunc(cr.byCounter.m[id], func(r rememberedReport) bool {
-		return r.Holder == holder && r.Serial == serial
+		return r.Requester == requester && r.Serial == serial
 	})
 }
 
 // add remembers a report, and returns whether it is new. It returns false if memory is short, because new counters
 // need the room more.
 func (cr *countedReports) add(m *footprint, now int64, id ID, report CountedReport) bool {
-	if cr.has(id, report.Holder, report.Serial) || m.table.tight() {
+	if cr.has(id, report.Requester, report.Serial) || m.table.tight() {
 		return false
 	}
 	list := cr.byCounter.m[id]
-	count, oldest := oldestOf(list, report.Holder)
+	count, oldest := oldestOf(list, report.Requester)
 	switch {
 	case count < MaxUnconfirmedReports:
 		cr.set(m, id, append(list, rememberedReport{report, now}))
@@ -64,10 +64,10 @@ func (cr *countedReports) add(m *footprint, now int64, id ID, report CountedRepo
 	return true
 }
 
-// oldestOf returns how many reports in the list are from a holder, and the index of the oldest.
-func oldestOf(list []rememberedReport, holder uint64) (count, oldest int) {
+// oldestOf returns how many reports in the list are from a requester, and the index of the oldest.
+func oldestOf(list []rememberedReport, requester uint64) (count, oldest int) {
 	for i := range list {
-		if list[i].Holder != holder {
+		if list[i].Requester != requester {
 			continue
 		}
 		if count == 0 || list[i].Serial < list[oldest].Serial {
@@ -134,6 +134,6 @@ func (p *partition) mayBeRepeated(r CountedReport) bool {
 	if p.holds == nil {
 		return false
 	}
-	by := p.holds.holders[r.Holder]
+	by := p.holds.requesters[r.Requester]
 	return by != nil && by.hasSettled(r.Serial)
 }

@@ -12,7 +12,7 @@ import (
 func reportOf(c *Call, serial uint64, cost int64) *Call {
 	report := *c
 	report.Mode, report.Cost, report.Age = algorithm.Settle, cost, 1
-	report.Hold = algorithm.HoldRef{Holder: 9, Serial: serial, Kind: algorithm.Exact}
+	report.Hold = algorithm.HoldRef{Requester: 9, Serial: serial, Kind: algorithm.Exact}
 	return &report
 }
 
@@ -66,6 +66,6 @@ func TestBatchesStopCarryingConfirmedReports(t *testing.T) {
 			t.Fatalf("the batch has the reports %v, want %d", got, want)
 		}
 		now += int64(time.Second)
-		holder.CompareHolds(now, report.Hold.Holder, nil) // the sender waits for no answer
+		holder.CompareHolds(now, report.Hold.Requester, nil) // the sender waits for no answer
 	}
 }

@@ -40,7 +40,7 @@ func TestAnOldHolderKeepsLoansAndHoldsAsAReplicaDoes(t *testing.T) {
 			t.Fatalf("%+v, %v; want a loan", lent, err)
 		}
 		hold := old.call(algorithm.Take, 30)
-		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
+		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Requester: 1, Serial: 1}
 		decide(t, old.Table, now, hold)
 		replica := newSingle(t, rule, Replica).merge(now, Streamed, old.copy(now))
 

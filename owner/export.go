@@ -2,7 +2,7 @@ package owner
 
 import "slices"
 
-// Cursor is a place in the order of a partition's counters. The zero Cursor is
+// Cursor is a position in the order of a partition's counters. The zero Cursor is
 // the beginning.
 type Cursor uint64
 
@@ -48,14 +48,14 @@ func (t *Table) Export(p int, now int64, from Cursor, most int) (entries []Entry
 // exportChunk is Export for a caller that has the partition to itself.
 func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (entries []Entry, next Cursor, done bool) {
 	entries = make([]Entry, 0, max(0, min(most, pt.used)))
-	looked, stamps := 0, 0
+	seen, stamps := 0, 0
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
 		if e, used := t.exportWithEnded(pt, now, seg, s); used {
 			entries = append(entries, e)
 			stamps += e.stamps()
 		}
-		looked++
-		return looked < most && stamps < exportStamps
+		seen++
+		return seen < most && stamps < exportStamps
 	})
 	return entries, Cursor(lo), done
 }

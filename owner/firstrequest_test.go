@@ -39,7 +39,7 @@ func TestReportsOpenAndKeepWindowsOfTheirOwnLength(t *testing.T) {
 	}
 	report := func(serial uint64, rounded, exact time.Duration) {
 		t.Helper()
-		hold := algorithm.HoldRef{Holder: 1, Serial: serial, Kind: algorithm.Exact}
+		hold := algorithm.HoldRef{Requester: 1, Serial: serial, Kind: algorithm.Exact}
 		decide(algorithm.Charge{Mode: algorithm.Settle, Rule: rule(rounded), Window: exact, Age: 10 * time.Second, Hold: hold})
 	}
 	report(1, 11*time.Second, 9*time.Second) // its window is over

@@ -2,7 +2,7 @@ package owner
 
 import "iter"
 
-// Former holds the counters that a table had under its previous seed, until they are placed again.
+// Former holds the counters that a table had under its previous seed, until they are hashed again.
 // Their memory stays accounted to the table. It is not safe for concurrent use.
 type Former struct {
 	table      *Table

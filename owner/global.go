@@ -30,10 +30,10 @@ type account struct {
 	*borrow.Account
 	next int64
 
-	id      ID
-	receipt *Call // see receiptOf
-	grace   int64 // see Debts.Share
-	ownedAt int64 // when this node was last seen to decide for the counter
+	id       ID
+	payments *Call // see paymentsOf
+	grace    int64 // see Debts.Part
+	ownedAt  int64 // when this node was last seen to decide for the counter
 }
 
 // SetLenders says which regions can be asked. The table keeps the slice.
@@ -65,7 +65,7 @@ func (t *Table) decidePart(p *partition, now int64, c *Call, v *limit.Verdict) e
 	}
 	_ = t.decideOwn(p, now, &own, v) // only a Take can fail
 	if c.Mode != algorithm.Refund {
-		c.Rule.BesideLent(v, now, c.Cost, p.loans[c.ID].claimed(now))
+		c.Rule.BesideLent(v, now, c.Cost, p.loans[c.ID].arrears(now))
 	}
 	free, borrowed := v.Remaining, t.spare(p, now, c)
 	v.Remaining += borrowed
@@ -118,7 +118,7 @@ func (t *Table) refusePart(p *partition, now int64, c *Call, units int64, v *lim
 	v.ResetAfter = max(v.ResetAfter, v.RetryAfter)
 }
 
-// fitsWithoutHolds reports whether the region's share and its loans would have room for a call if nothing were held.
+// fitsWithoutHolds reports whether the region's part and its loans would have room for a call if nothing were held.
 func (t *Table) fitsWithoutHolds(p *partition, now int64, c *Call) bool {
 	a := p.accounts[c.ID]
 	if a == nil {
@@ -203,24 +203,24 @@ type Borrowing struct {
 // Borrowings returns the requests that are due, and when to call it again. Each needs a call of Borrowed.
 func (t *Table) Borrowings(now int64) (due []Borrowing, next int64) {
 	next = borrow.Never
-	var receipts []*Call
+	var payments []*Call
 	for i := range t.partitions {
 		p := &t.partitions[i]
 		if p.nextAccount.Load() <= now {
-			due, receipts = t.appendBorrowings(due, receipts, p, now)
+			due, payments = t.appendBorrowings(due, payments, p, now)
 		}
 		next = min(next, p.nextAccount.Load())
 	}
 	if replicate := t.borrowing.debts.Replicate; replicate != nil {
-		for _, c := range receipts {
+		for _, c := range payments {
 			replicate(c)
 		}
 	}
 	return due, next
 }
 
-// appendBorrowings appends the requests of a partition that are due, and the charges of its receipts.
-func (t *Table) appendBorrowings(due []Borrowing, receipts []*Call, p *partition, now int64) ([]Borrowing, []*Call) {
+// appendBorrowings appends the requests of a partition that are due, and the charges of its payments counters.
+func (t *Table) appendBorrowings(due []Borrowing, payments []*Call, p *partition, now int64) ([]Borrowing, []*Call) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	lenders, next := t.lenders(), int64(borrow.Never)
@@ -230,7 +230,7 @@ func (t *Table) appendBorrowings(due []Borrowing, receipts []*Call, p *partition
 				a.GiveUpReserve(now)
 			}
 			if c := t.payDebt(p, now, a); c != nil {
-				receipts = append(receipts, c)
+				payments = append(payments, c)
 			}
 			a.Due(now, lenders, func(to borrow.Lender, r borrow.Request) { due = append(due, Borrowing{r, to, p, a}) })
 			if a.Over(now) {
@@ -243,7 +243,7 @@ func (t *Table) appendBorrowings(due []Borrowing, receipts []*Call, p *partition
 		next = min(next, a.next)
 	}
 	p.nextAccount.Store(next)
-	return due, receipts
+	return due, payments
 }
 
 // Borrowed takes the reply to a request; nil: there is none.

@@ -6,12 +6,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Holds on a global limit take the region's share first. What they hold beyond it is covered by borrowed units,
+// Holds on a global limit take the region's part first. What they hold beyond it is covered by borrowed units,
 // which the account neither spends nor gives back while the holds run; see balance.need.
 
-// reservePart is reserve for a region's share of a global limit. It tells the account what the call asks for.
+// reservePart is reserve for a region's part of a global limit. It tells the account what the call asks for.
 func (t *Table) reservePart(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	t.trimReceipt(p, now, c)
+	t.trimPayments(p, now, c)
 	if err := t.reserve(p, now, c, v); err != nil {
 		return err
 	}
@@ -31,11 +31,11 @@ func (t *Table) reservePart(p *partition, now int64, c *Call, v *limit.Verdict) 
 	return nil
 }
 
-// besideOtherRegions adjusts v, the verdict of the region's own share, for what other regions claim and lend.
-func (t *Table) besideOtherRegions(p *partition, now int64, look *Call, v *limit.Verdict) {
-	look.Rule.BesideLent(v, now, look.Cost, p.loans[look.ID].claimed(now))
-	v.Remaining += t.spare(p, now, look)
-	if look.Cost >= 1 && look.Cost <= min(v.Remaining, look.Rule.LargestCost()) {
+// besideOtherRegions adjusts v, the verdict of the region's own part, for the arrears and the loans of other regions.
+func (t *Table) besideOtherRegions(p *partition, now int64, peek *Call, v *limit.Verdict) {
+	peek.Rule.BesideLent(v, now, peek.Cost, p.loans[peek.ID].arrears(now))
+	v.Remaining += t.spare(p, now, peek)
+	if peek.Cost >= 1 && peek.Cost <= min(v.Remaining, peek.Rule.LargestCost()) {
 		v.Allowed = true
 		v.Reason = limit.NoReason
 		v.RetryAfter = 0
@@ -43,7 +43,7 @@ func (t *Table) besideOtherRegions(p *partition, now int64, look *Call, v *limit
 }
 
 // wholeEstimate returns as much of an estimate as the whole limit may have left. A request that runs alone holds
-// that much even if its region has less, and the account then borrows or claims the difference.
+// that much even if its region has less, and the account then borrows the difference, or has it as arrears.
 func (t *Table) wholeEstimate(p *partition, now int64, c *Call) int64 {
 	return min(c.Cost, c.Rule.Elsewhere.Capacity-t.ownBalance(p, now, c.ID, c.Rule).overdrawn())
 }
@@ -51,7 +51,7 @@ func (t *Table) wholeEstimate(p *partition, now int64, c *Call) int64 {
 // settleBorrowed pays as much of a hold's cost with borrowed units as a check would, and returns how much. The
 // caller charges the rest to the counter. h is the hold as the counter still counts it.
 func (t *Table) settleBorrowed(p *partition, s *slot, now int64, c *Call, h *hold, cost int64) (paid int64) {
-	t.trimReceipt(p, now, c)
+	t.trimPayments(p, now, c)
 	free := h.counts() - t.ownBalance(p, now, c.ID, c.Rule).overdrawn() - cost
 	short := borrow.Short(c.Rule, free)
 	unforeseen := max(0, c.Cost-h.Units)

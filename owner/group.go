@@ -26,7 +26,7 @@ func Refused(calls []Call, results []Result) bool {
 // cannot be decided, all have its error, and none is charged either. The locks of
 // all partitions are held. Calls of one counter have to be of one rule.
 //
-// A look comes first, and then what may still fail: a new counter may find no room,
+// A peek comes first, and then what may still fail: a new counter may find no room,
 // but one that has just been made can be dropped without a trace. A charge of an
 // old one could not be given back, for it may bring the counter under another rule.
 func (t *Table) decideGroup(now int64, calls []Call, results []Result) {
@@ -48,12 +48,12 @@ func (t *Table) decideGroup(now int64, calls []Call, results []Result) {
 // takeRest charges a call of a group that is admitted. If the group names a counter twice, its own first hold
 // must not deny its second estimate, which then holds what is left.
 func (t *Table) takeRest(now int64, calls []Call, results []Result, i int) {
-	c, looked := &calls[i], &results[i].Verdict
-	if c.Hold.Kind == algorithm.Guess && looked.Allowed {
+	c, peeked := &calls[i], &results[i].Verdict
+	if c.Hold.Kind == algorithm.Guess && peeked.Allowed {
 		if before := takenBefore(calls, results, i); before > 0 {
 			second := *c
 			second.Hold.Kind = algorithm.Resumed
-			second.Cost = max(1, min(c.Cost, looked.Remaining-before))
+			second.Cost = max(1, min(c.Cost, peeked.Remaining-before))
 			c = &second
 		}
 	}
@@ -68,15 +68,15 @@ func (t *Table) peekGroup(now int64, calls []Call, results []Result) bool {
 			failGroup(results, ErrFull)
 			return false
 		}
-		look := calls[i].asPeek()
-		look.Cost += takenBefore(calls, results, i)
-		if t.decideOne(now, &look, &results[i]); results[i].Err != nil {
+		peek := calls[i].asPeek()
+		peek.Cost += takenBefore(calls, results, i)
+		if t.decideOne(now, &peek, &results[i]); results[i].Err != nil {
 			failGroup(results, results[i].Err)
 			return false
 		}
-		p := &t.partitions[look.Partition]
-		look.Mode = calls[i].Mode
-		if p.tallies != nil && t.tallies().contests(p, now, &look) {
+		p := &t.partitions[peek.Partition]
+		peek.Mode = calls[i].Mode
+		if p.tallies != nil && t.tallies().contests(p, now, &peek) {
 			failGroup(results, ErrNotHolder)
 			return false
 		}

@@ -233,7 +233,7 @@ func checkLogs(t fataler, tab *Table, p *partition) {
 	p.walk(0, func(_ *segment, s *slot) bool {
 		if b := logOf(s, tab.rules.at(s.rule.number())); b != 0 {
 			blocks++
-			if owner := *p.logs.owner(b); owner != s.id {
+			if owner := *p.logs.counter(b); owner != s.id {
 				t.Fatalf("the log of %v belongs to another", s.id)
 			}
 		}

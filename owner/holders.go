@@ -8,13 +8,13 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Holds have no replica. Their holders say what they hold: to the node that takes a partition over, and once a second,
-// which mends what lost messages have left. The holder has the last word, or its death.
+// Holds have no replica. Their requesters say what they hold: to the node that takes a partition over, and once a second,
+// which mends what lost messages have left. The requester has the last word, or its death.
 
 // Hold is a hold of one counter on its way to another node.
 type Hold struct {
-	Holder, Serial uint64
-	State          HoldState
+	Requester, Serial uint64
+	State             HoldState
 	// The rest is empty for one that is Settled.
 	ID    ID     // follows from the name; it does not travel
 	Name  []byte // read-only
@@ -36,17 +36,17 @@ func (t *Table) exportHolds(p *partition, now int64) (all []Hold) {
 	if p.holds == nil {
 		return nil
 	}
-	for id, by := range p.holds.holders {
+	for id, by := range p.holds.requesters {
 		for serial, h := range by.running.m {
 			at, _ := p.find(h.id)
 			s := at.slot()
 			all = append(all, Hold{id, serial, h.state, h.id, t.prefixes.nameOf(at.seg, s), t.rules.at(s.rule.number()), h.Units, time.Duration(max(0, now-h.At))})
 		}
 	}
-	for id, by := range p.holds.holders { // last, for a message that has no room for all
+	for id, by := range p.holds.requesters { // last, for a message that has no room for all
 		for _, settled := range by.settled {
 			for serial := range settled.all {
-				all = append(all, Hold{Holder: id, Serial: serial, State: Settled})
+				all = append(all, Hold{Requester: id, Serial: serial, State: Settled})
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func (t *Table) ImportHolds(partition int, now int64, all []Hold) {
 }
 
 func (t *Table) importHold(p *partition, now int64, h *Hold) {
-	by := t.holder(p, now, h.Holder)
+	by := t.requester(p, now, h.Requester)
 	had, known := by.running.m[h.Serial]
 	if known && (had.state > h.State || had.state == h.State && had.Units >= h.Units) || by.hasSettled(h.Serial) {
 		return
@@ -92,7 +92,7 @@ func (t *Table) importHold(p *partition, now int64, h *Hold) {
 	}
 }
 
-// HoldSum stands for the holds that a holder has in a partition, up to a serial. Later ones come and go too fast
+// HoldSum stands for the holds that a requester has in a partition, up to a serial. Later ones come and go too fast
 // to be compared.
 type HoldSum struct {
 	Partition int
@@ -106,9 +106,9 @@ func SumOf(serial uint64) uint64 {
 	return (x ^ x>>29) * 0xbf58476d1ce4e5b9
 }
 
-// CompareHolds returns the partitions that this node decides for, and in which it has other holds of a holder
-// than the sums say. The holder has none in partitions without a sum.
-func (t *Table) CompareHolds(now int64, holder uint64, sums []HoldSum) (differing []int) {
+// CompareHolds returns the partitions that this node decides for, and in which it has other holds of a requester
+// than the sums say. The requester has none in partitions without a sum.
+func (t *Table) CompareHolds(now int64, requester uint64, sums []HoldSum) (differing []int) {
 	said := make(map[int]HoldSum, len(sums))
 	for _, s := range sums {
 		said[s.Partition] = s
@@ -118,23 +118,23 @@ func (t *Table) CompareHolds(now int64, holder uint64, sums []HoldSum) (differin
 		if !named {
 			s.UpTo = math.MaxUint64
 		}
-		if t.differs(&t.partitions[i], now, holder, s) {
+		if t.differs(&t.partitions[i], now, requester, s) {
 			differing = append(differing, i)
 		}
 	}
 	return differing
 }
 
-func (t *Table) differs(p *partition, now int64, holder uint64, s HoldSum) bool {
+func (t *Table) differs(p *partition, now int64, requester uint64, s HoldSum) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.phase != Holding {
 		return false
 	}
-	if p.holds == nil || p.holds.holders[holder] == nil {
+	if p.holds == nil || p.holds.requesters[requester] == nil {
 		return s.Sum != 0
 	}
-	by := p.holds.holders[holder]
+	by := p.holds.requesters[requester]
 	if !s.Behind {
 		by.forgetSettled(now)
 	}
@@ -150,26 +150,26 @@ func (t *Table) differs(p *partition, now int64, holder uint64, s HoldSum) bool 
 	return sum != s.Sum
 }
 
-// RepeatSettle is how long a holder repeats a Settle that has no answer.
+// RepeatSettle is how long a requester repeats a Settle that has no answer.
 const RepeatSettle = time.Minute
 
-// forgetSettled forgets the holds that were settled before the holder's previous report. It has had the answers.
-func (by *holder) forgetSettled(now int64) {
-	if now-by.turned >= int64(time.Second/2) { // else two reports have met on their way
+// forgetSettled forgets the holds that were settled before the requester's previous sums. It has had the answers.
+func (by *requester) forgetSettled(now int64) {
+	if now-by.turned >= int64(time.Second/2) { // else two sets of sums have met on their way
 		by.settled, by.turned = [2]serials{1: by.settled[0]}, now
 	}
 }
 
-// HoldList is all that a holder has in a partition.
+// HoldList is all that a requester has in a partition.
 type HoldList struct {
 	Partition int
 	Last      uint64 // the latest serial that it has used; 0: the list is cut short
 	Holds     []Hold
 }
 
-// Reconcile takes a holder's word for what it holds: it strikes what the list lacks, and adds what it lacks itself,
-// beyond the limit if need be. What is doubtful to the holder stays as it is.
-func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
+// Reconcile takes a requester's word for what it holds: it strikes what the list lacks, and adds what it lacks itself,
+// beyond the limit if need be. What is doubtful to the requester stays as it is.
+func (t *Table) Reconcile(now int64, requester uint64, list *HoldList) {
 	if !t.has(list.Partition) {
 		return
 	}
@@ -181,11 +181,11 @@ func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
 	}
 	listed := make(map[uint64]bool, len(list.Holds))
 	for _, h := range list.Holds {
-		if listed[h.Serial], h.Holder = true, holder; h.State == Running {
+		if listed[h.Serial], h.Requester = true, requester; h.State == Running {
 			t.importHold(p, now, &h)
 		}
 	}
-	by := t.holder(p, now, holder)
+	by := t.requester(p, now, requester)
 	for serial, h := range by.running.m {
 		if serial <= list.Last && !listed[serial] {
 			t.strike(p, by, serial, &h)
@@ -194,11 +194,11 @@ func (t *Table) Reconcile(now int64, holder uint64, list *HoldList) {
 	}
 }
 
-// Silence says when a holder was last heard of, and after how much silence its holds end. It is called under a
+// Silence says when a requester was last heard of, and after how much silence its holds end. It is called under a
 // partition's lock.
-type Silence func(holder uint64) (heard int64, patience time.Duration)
+type Silence func(requester uint64) (heard int64, patience time.Duration)
 
-// TendHolds lets long holds fade, and ends those of holders that are gone. Until it is called they count on.
+// TendHolds lets long holds fade, and ends those of requesters that are gone. Until it is called they count on.
 // It also ends the claims that have expired, and wakes the waiters that fit.
 func (t *Table) TendHolds(now int64, silence Silence) {
 	if !t.HasHolds() {
@@ -222,27 +222,27 @@ func (t *Table) TendHolds(now int64, silence Silence) {
 func (t *Table) HasHolds() bool { return t.withHolds.Load() > 0 || t.claimBytes.Load() > 0 }
 
 func (t *Table) tend(p *partition, now int64, silence Silence) {
-	for id, by := range p.holds.holders {
+	for id, by := range p.holds.requesters {
 		heard, patience := silence(id)
 		if before := now - int64(patience); max(heard, p.holds.since) <= before {
 			t.abandon(p, by, before)
 		}
 		remembers := len(by.settled[0])+len(by.settled[1]) > 0 && now-max(heard, by.turned) < int64(2*RepeatSettle)
 		if len(by.running.m) == 0 && !remembers {
-			delete(p.holds.holders, id)
+			delete(p.holds.requesters, id)
 		}
 	}
 	if now >= max(p.holds.due, p.holds.rested) {
 		t.fadeHolds(p, now)
 	}
-	t.countHolders(p)
-	if len(p.holds.holders) == 0 {
+	t.countRequesters(p)
+	if len(p.holds.requesters) == 0 {
 		t.dropHolds(p)
 	}
 }
 
 // abandon ends the holds that began before that time. To ask for a later one was a sign of life.
-func (t *Table) abandon(p *partition, by *holder, before int64) {
+func (t *Table) abandon(p *partition, by *requester, before int64) {
 	for serial, h := range by.running.m {
 		if h.At <= before {
 			t.strike(p, by, serial, &h)
@@ -262,10 +262,10 @@ func (t *Table) HoldsOf(partition int, now int64, id ID) (all []Hold) {
 	if p.phase != Holding || !p.isHeld(id) {
 		return nil
 	}
-	for holder, by := range p.holds.holders {
+	for requester, by := range p.holds.requesters {
 		for serial, h := range by.running.m {
 			if h.id == id {
-				all = append(all, Hold{Holder: holder, Serial: serial, State: h.state, Units: h.Units, Age: time.Duration(max(0, now-h.At))})
+				all = append(all, Hold{Requester: requester, Serial: serial, State: h.state, Units: h.Units, Age: time.Duration(max(0, now-h.At))})
 			}
 		}
 	}

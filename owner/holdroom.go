@@ -6,10 +6,10 @@ import (
 
 // What holds take on the heap. The figures are those of maps that have just grown, and are therefore half empty.
 const (
-	holdBytes    = 168 // an entry of holder.running
-	sumBytes     = 96  // an entry of holds.sums
-	serialsBytes = 40  // an entry of serials
-	holderBytes  = 640 // a holder, with its maps at their smallest
+	holdBytes      = 168 // an entry of requester.running
+	sumBytes       = 96  // an entry of holds.sums
+	serialsBytes   = 40  // an entry of serials
+	requesterBytes = 640 // a requester, with its maps at their smallest
 )
 
 // bytesOfHold returns how much memory a hold adds to a counter that has so many other holds.
@@ -21,7 +21,7 @@ func bytesOfHold(others int64) int64 {
 }
 
 // CountHoldBytes counts n bytes of holds toward the table's memory, or gives them back if n is negative. The
-// holder of a request calls it for its own records.
+// requester of a request calls it for its own records.
 func (t *Table) CountHoldBytes(n int64) {
 	t.memory.add(n)
 	t.memory.held.Add(n)
@@ -32,14 +32,15 @@ func (t *Table) countHolds(p *partition, n int64) {
 	t.CountHoldBytes(n)
 }
 
-// countHolders updates the memory that is counted for a partition's holders and the settled serials that they remember.
-func (t *Table) countHolders(p *partition) {
+// countRequesters updates the memory that is counted for a partition's requesters and the settled serials that they
+// remember.
+func (t *Table) countRequesters(p *partition) {
 	var bytes int64
-	for _, by := range p.holds.holders {
-		bytes += holderBytes + serialsBytes*int64(len(by.settled[0])+len(by.settled[1]))
+	for _, by := range p.holds.requesters {
+		bytes += requesterBytes + serialsBytes*int64(len(by.settled[0])+len(by.settled[1]))
 	}
-	t.countHolds(p, bytes-p.holds.holderBytes)
-	p.holds.holderBytes = bytes
+	t.countHolds(p, bytes-p.holds.requesterBytes)
+	p.holds.requesterBytes = bytes
 }
 
 // HasRoomForHold reports whether a counter may have another hold, if it has so many holds of that size already.
@@ -55,7 +56,7 @@ func (t *Table) HasRoomForHold(holds, size int64) bool {
 func (m *memory) freeForHolds() int64 {
 	held := m.held.Load()
 	counters := m.committed() - held
-	margin := m.max / marginShare
+	margin := m.max / marginDivisor
 	if counters > m.max+margin { // counters from other nodes have broken the bound already
 		return max(margin, m.holdRoom) - held
 	}

@@ -24,7 +24,7 @@ func newCrowd(memory int64) crowd {
 func (c crowd) call(counter string, kind algorithm.HoldKind) *Call {
 	c.serial++
 	charge := algorithm.Charge{Counter: []byte(counter), Rule: c.rule, Cost: 1, Mode: algorithm.Take}
-	charge.Hold = algorithm.HoldRef{Holder: 7, Serial: c.serial, Kind: kind}
+	charge.Hold = algorithm.HoldRef{Requester: 7, Serial: c.serial, Kind: kind}
 	return &Call{ID: Seed(1).ID(charge.Counter), Charge: charge}
 }
 
@@ -72,7 +72,7 @@ func TestHoldsLeaveMemoryForOtherHoldsAndForCounters(t *testing.T) {
 	}
 	before := c.Stats().Holds
 	c.decide(t, c.call("first", algorithm.Resumed))
-	c.ImportHolds(0, c.now, []Hold{{Holder: 8, Serial: 1, State: Running, ID: another.ID, Name: another.Counter, Rule: c.rule, Units: 1}})
+	c.ImportHolds(0, c.now, []Hold{{Requester: 8, Serial: 1, State: Running, ID: another.ID, Name: another.Counter, Rule: c.rule, Units: 1}})
 	if got := c.Stats().Holds - before; got != 2 {
 		t.Errorf("%d of 2 running requests were entered", got)
 	}
@@ -137,7 +137,7 @@ func TestHoldsAreCountedAtTheirRealSize(t *testing.T) {
 func TestHoldsAndCountersShareTheMargin(t *testing.T) {
 	m := memory{max: 1 << 20}
 	m.add(m.limit(withinMargin))
-	if free, want := m.freeForHolds(), m.max+m.max/marginShare-m.used.Load(); free != want || free <= 0 {
+	if free, want := m.freeForHolds(), m.max+m.max/marginDivisor-m.used.Load(); free != want || free <= 0 {
 		t.Errorf("%d bytes are free for holds, want %d", free, want)
 	}
 }

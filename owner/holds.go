@@ -9,18 +9,18 @@ import (
 
 // holds are the holds of a partition's counters. Each of these counters has a slot, which stays while it has any.
 type holds struct {
-	holders map[uint64]*holder
-	sums    shrinkingMap[ID, heldSum]
-	due     int64 // no hold fades before this time
-	rested  int64 // holds do not fade again before this time; see restAfterFading
-	since   int64 // some have come from other nodes: their holders have had no chance to speak before
+	requesters map[uint64]*requester
+	sums       shrinkingMap[ID, heldSum]
+	due        int64 // no hold fades before this time
+	rested     int64 // holds do not fade again before this time; see restAfterFading
+	since      int64 // some have come from other nodes: their requesters have had no chance to speak before
 
-	bytes       int64 // that all of this counts toward the table's memory
-	holderBytes int64 // the part of bytes that countHolders has counted
+	bytes          int64 // that all of this counts toward the table's memory
+	requesterBytes int64 // the part of bytes that countRequesters has counted
 }
 
-// holder has the holds of one run of a node, by serial. Its maps have no pointers.
-type holder struct {
+// requester has the holds of one run of a node, by serial. Its maps have no pointers.
+type requester struct {
 	running shrinkingMap[uint64, hold]
 	// settled has holds that have ended, so that a second Settle charges nothing, and no late message brings them
 	// back. The latest are in the first map. See forgetSettled.
@@ -39,7 +39,7 @@ type hold struct {
 type HoldState uint8
 
 const (
-	Doubtful HoldState = iota // its holder has asked for it or is settling it, and has no answer
+	Doubtful HoldState = iota // its requester has asked for it or is settling it, and has no answer
 	Running
 	Lapsed  // only a cost above its units is left to charge, because they have faded
 	Settled // its cost was charged
@@ -89,35 +89,35 @@ func (p *partition) inUse(id ID) int64 {
 // hold, or has learned of it from the hold's node during a takeover.
 func (p *partition) inUseByOthers(c *Call) int64 {
 	units := p.inUse(c.ID)
-	if units == 0 || p.holds.holders[c.Hold.Holder] == nil {
+	if units == 0 || p.holds.requesters[c.Hold.Requester] == nil {
 		return units
 	}
-	own, found := p.holds.holders[c.Hold.Holder].running.m[c.Hold.Serial]
+	own, found := p.holds.requesters[c.Hold.Requester].running.m[c.Hold.Serial]
 	if found && own.id == c.ID {
 		return max(0, units-own.counts())
 	}
 	return units
 }
 
-// holder returns the holds of that run, which it makes if there are none.
-func (t *Table) holder(p *partition, now int64, id uint64) *holder {
+// requester returns the holds of that run, which it makes if there are none.
+func (t *Table) requester(p *partition, now int64, id uint64) *requester {
 	if p.holds == nil {
 		t.withHolds.Add(1)
-		p.holds = &holds{holders: map[uint64]*holder{}, due: math.MaxInt64}
+		p.holds = &holds{requesters: map[uint64]*requester{}, due: math.MaxInt64}
 	}
-	by := p.holds.holders[id]
+	by := p.holds.requesters[id]
 	if by == nil {
-		by = &holder{turned: now}
-		p.holds.holders[id] = by
+		by = &requester{turned: now}
+		p.holds.requesters[id] = by
 	}
 	return by
 }
 
-func (by *holder) hasSettled(serial uint64) bool {
+func (by *requester) hasSettled(serial uint64) bool {
 	return serial <= by.lastSerial && (by.settled[0].has(serial) || by.settled[1].has(serial))
 }
 
-func (by *holder) noteSettled(serial uint64) {
+func (by *requester) noteSettled(serial uint64) {
 	if by.settled[0] == nil {
 		by.settled[0] = serials{}
 	}
@@ -125,7 +125,7 @@ func (by *holder) noteSettled(serial uint64) {
 	by.lastSerial = max(by.lastSerial, serial)
 }
 
-// serials is a set that takes a bit for each number if they are close to each other, as those of one holder in one
+// serials is a set that takes a bit for each number if they are close to each other, as those of one requester in one
 // partition are.
 type serials map[uint64]uint64
 
@@ -143,7 +143,7 @@ func (s serials) all(yield func(uint64) bool) {
 }
 
 // enter adds a hold that by does not have.
-func (t *Table) enter(p *partition, by *holder, serial uint64, h hold) {
+func (t *Table) enter(p *partition, by *requester, serial uint64, h hold) {
 	by.running.set(serial, h)
 	sum := p.holds.sums.m[h.id]
 	t.countHolds(p, bytesOfHold(sum.holds))
@@ -156,7 +156,7 @@ func (t *Table) enter(p *partition, by *holder, serial uint64, h hold) {
 }
 
 // strike removes a hold that by has.
-func (t *Table) strike(p *partition, by *holder, serial uint64, h *hold) {
+func (t *Table) strike(p *partition, by *requester, serial uint64, h *hold) {
 	by.running.delete(serial)
 	sum := p.holds.sums.m[h.id]
 	sum.units = max(0, sum.units-h.counts())
@@ -171,7 +171,7 @@ func (t *Table) strike(p *partition, by *holder, serial uint64, h *hold) {
 
 // undoHold is for a call of a group that fails after it was taken.
 func (t *Table) undoHold(p *partition, now int64, c *Call) {
-	by := t.holder(p, now, c.Hold.Holder)
+	by := t.requester(p, now, c.Hold.Requester)
 	if h, known := by.running.m[c.Hold.Serial]; known {
 		t.strike(p, by, c.Hold.Serial, &h)
 	}
@@ -190,7 +190,7 @@ func (hs *holds) len() (n int64) {
 	if hs == nil {
 		return 0
 	}
-	for _, by := range hs.holders {
+	for _, by := range hs.requesters {
 		n += int64(len(by.running.m))
 	}
 	return n

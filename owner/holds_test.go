@@ -30,7 +30,7 @@ func reservable() (all []*algorithm.Rule) {
 	return all
 }
 
-// desk is one counter of a table, and one holder.
+// desk is one counter of a table, and one requester.
 type desk struct {
 	*Table
 	rule   *algorithm.Rule
@@ -47,7 +47,7 @@ func newDesk(rule *algorithm.Rule) *desk {
 func (d *desk) ask(mode algorithm.Mode, cost int64, kind algorithm.HoldKind, serial uint64) (v limit.Verdict) {
 	c := Call{ID: Seed(1).ID([]byte("c")), Charge: algorithm.Charge{Counter: []byte("c"), Rule: d.rule, Cost: cost, Mode: mode}}
 	if kind != algorithm.NoHold {
-		c.Hold = algorithm.HoldRef{Holder: 7, Serial: serial, Kind: kind}
+		c.Hold = algorithm.HoldRef{Requester: 7, Serial: serial, Kind: kind}
 	}
 	if err := d.Decide(d.now, &c, &v); err != nil {
 		panic(err)
@@ -202,7 +202,7 @@ func slots3() *algorithm.Rule {
 func TestLawMergingHoldsIsAUnion(t *testing.T) {
 	rule := reservable()[0]
 	hold := rapid.Custom(func(t *rapid.T) Hold {
-		h := Hold{Holder: rapid.Uint64Range(1, 2).Draw(t, "holder"), Serial: rapid.Uint64Range(1, 4).Draw(t, "serial"), State: HoldState(rapid.IntRange(0, 3).Draw(t, "state"))}
+		h := Hold{Requester: rapid.Uint64Range(1, 2).Draw(t, "holder"), Serial: rapid.Uint64Range(1, 4).Draw(t, "serial"), State: HoldState(rapid.IntRange(0, 3).Draw(t, "state"))}
 		if h.State != Settled {
 			h.Name, h.Rule, h.Units = []byte(fmt.Sprint(h.Serial%2)), rule, rapid.Int64Range(1, 3).Draw(t, "units")
 			h.ID = Seed(1).ID(h.Name)
@@ -213,7 +213,9 @@ func TestLawMergingHoldsIsAUnion(t *testing.T) {
 		d := newDesk(rule)
 		d.ImportHolds(0, d.now, holds)
 		all := d.ExportHolds(0, d.now)
-		slices.SortFunc(all, func(a, b Hold) int { return cmp.Or(cmp.Compare(a.Holder, b.Holder), cmp.Compare(a.Serial, b.Serial)) })
+		slices.SortFunc(all, func(a, b Hold) int {
+			return cmp.Or(cmp.Compare(a.Requester, b.Requester), cmp.Compare(a.Serial, b.Serial))
+		})
 		return all
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -223,7 +225,7 @@ func TestLawMergingHoldsIsAUnion(t *testing.T) {
 			t.Fatalf("%v, and in another order %v", one, other)
 		}
 		for _, h := range holds {
-			if !slices.ContainsFunc(one, func(m Hold) bool { return m.Holder == h.Holder && m.Serial == h.Serial && m.State >= h.State }) {
+			if !slices.ContainsFunc(one, func(m Hold) bool { return m.Requester == h.Requester && m.Serial == h.Serial && m.State >= h.State }) {
 				t.Fatalf("%v lacks %v", one, h)
 			}
 		}
@@ -258,7 +260,7 @@ func TestWhatWasBeingAskedForIsJudgedWhenItComes(t *testing.T) {
 	d := newDesk(slots3())
 	var holds []Hold
 	for serial := range uint64(4) {
-		holds = append(holds, Hold{Holder: 7, Serial: serial + 1, State: Running, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1})
+		holds = append(holds, Hold{Requester: 7, Serial: serial + 1, State: Running, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1})
 	}
 	holds[3].State = Doubtful
 	d.ImportHolds(0, d.now, holds)
@@ -301,7 +303,7 @@ func TestHoldsTakeTheirTurnsInAQueue(t *testing.T) {
 
 func TestADoubtfulHoldIsNeverCharged(t *testing.T) {
 	d := newDesk(reservable()[4])
-	d.ImportHolds(0, d.now, []Hold{{Holder: 7, Serial: 1, State: Doubtful, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1e6}})
+	d.ImportHolds(0, d.now, []Hold{{Requester: 7, Serial: 1, State: Doubtful, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: d.rule, Units: 1e6}})
 	d.pass(heldWindow, true)
 	if d.settle(1, 0); d.look().Remaining != heldLimit {
 		t.Errorf("%+v", d.look())
@@ -312,7 +314,7 @@ func TestAGroupThatNamesACounterTwiceHoldsBothEstimates(t *testing.T) {
 	d := newDesk(reservable()[0])
 	calls, results := make([]Call, 2), make([]Result, 2)
 	for i := range calls {
-		ref := algorithm.HoldRef{Holder: 7, Serial: uint64(i + 1), Kind: algorithm.Guess}
+		ref := algorithm.HoldRef{Requester: 7, Serial: uint64(i + 1), Kind: algorithm.Guess}
 		calls[i] = Call{ID: Seed(1).ID([]byte("c")), Joined: i > 0}
 		calls[i].Charge = algorithm.Charge{Counter: []byte("c"), Rule: d.rule, Cost: 60, Hold: ref, Mode: algorithm.Take}
 	}

@@ -17,7 +17,7 @@ type loan struct {
 	until         int64 // then what is not reported counts as spent
 	region        bool  // the borrower is another region
 
-	claim, claimEnds int64 // see loans.claimed
+	arrears, arrearsEnd int64 // see loans.arrears
 }
 
 // inherited is the lease of the loan that stands for all that other nodes have lent of a counter. Its
@@ -76,18 +76,18 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 	if l.region {
 		tick = c.Rule.RegionTick()
 	} else if c.Rule.IsPart() && spent > 0 {
-		spent -= t.spendBorrowed(p, now, c, spent, t.look(p, s, now, c.Rule).Remaining-ls.held())
+		spent -= t.spendBorrowed(p, now, c, spent, t.peekOne(p, s, now, c.Rule).Remaining-ls.held())
 	}
 	t.chargeOnLine(p, s, now, now, p.ownLine(s), func() { t.chargeLent(p, s, now, spent) })
 	l.number, l.spent, l.right = r.Number, r.Spent, r.Right
 
-	v := t.look(p, s, now, c.Rule)
-	l.claim = 0
+	v := t.peekOne(p, s, now, c.Rule)
+	l.arrears = 0
 	if l.region && l.right > l.spent && ls.held()+t.used(p, s, now, c.Rule) > c.Rule.Capacity() {
 		return borrow.Reply{Unknown: true} // this region's part has shrunk: the lease runs out
 	}
 	if r.Owed == 0 { // a region that owes units is served first
-		c.Rule.BesideLent(&v, now, 1, ls.claimed(now))
+		c.Rule.BesideLent(&v, now, 1, ls.arrears(now))
 	}
 	l.until = now + algorithm.LeaseTicks*int64(tick)
 	if old := t.rules.at(s.rule.number()); l.region && old.Algorithm == c.Rule.Algorithm && old.Window == c.Rule.Window && v.Remaining > ls.held() {
@@ -98,18 +98,18 @@ func (t *Table) renew(p *partition, s *slot, now int64, c *Call, r *borrow.Reque
 		l.right += ls.more(l, c.Rule, r, max(0, v.Remaining-t.tallies().unreported(p, now, c.ID)))
 	}
 	t.noteLoans(p, c.ID, c.Rule, now, ls.held())
-	l.setClaim(now, c.Rule, r)
+	l.setArrears(now, c.Rule, r)
 	c.Rule.BesideLent(&v, now, 1, ls.held())
 	reply := borrow.Reply{Right: l.right, Free: v.Remaining, RetryAfter: v.RetryAfter, ResetAfter: v.ResetAfter}
-	if l.right == 0 && l.claim == 0 || l.right == l.spent && r.Want == 0 {
+	if l.right == 0 && l.arrears == 0 || l.right == l.spent && r.Want == 0 {
 		ls = slices.Delete(ls, i, i+1)
 	}
 	p.setLoans(c.ID, ls)
 	return reply
 }
 
-// look returns the verdict of a Peek of one unit, beside what requests hold, and whatever is lent.
-func (t *Table) look(p *partition, s *slot, now int64, rule *algorithm.Rule) (v limit.Verdict) {
+// peekOne returns the verdict of a Peek of one unit, beside what requests hold, and whatever is lent.
+func (t *Table) peekOne(p *partition, s *slot, now int64, rule *algorithm.Rule) (v limit.Verdict) {
 	t.decideSlot(p, now, s, &Call{Charge: algorithm.Charge{Rule: rule, Cost: 1, Mode: algorithm.Peek}}, &v)
 	rule.BesideHeld(&v, 1, p.inUse(s.id))
 	return v
@@ -214,7 +214,7 @@ func (t *Table) settle(p *partition, s *slot, now, units int64) {
 	t.noteSpending(p, s, now, before)
 }
 
-// chargeLent is settle for units that were lent. A region's share records them even if a hold has
+// chargeLent is settle for units that were lent. A region's part records them even if a hold has
 // overdrawn it meanwhile, so that they become a debt.
 func (t *Table) chargeLent(p *partition, s *slot, now, units int64) {
 	if t.rules.at(s.rule.number()).IsPart() {
@@ -262,29 +262,29 @@ func (t *Table) inherit(p *partition, s *slot, now, held, until int64) {
 }
 
 // trimInherited follows inherit, which has added so many units to the inherited loan. A copy may bring an owner its
-// own loans back. A region never lends more than its share, so the units that do not fit are counted twice, and must
-// not be claimed from other regions. The loans together still cover those of either copy.
+// own loans back. A region never lends more than its part, so the units that do not fit are counted twice, and must
+// not become arrears at other regions. The loans together still cover those of either copy.
 func (t *Table) trimInherited(p *partition, s *slot, now, added int64) {
-	share := t.rules.at(s.rule.number())
-	if !share.IsPart() {
+	part := t.rules.at(s.rule.number())
+	if !part.IsPart() {
 		return
 	}
 	ls := p.loans[s.id]
 	last := len(ls) - 1
-	excess := t.used(p, s, now, share) + ls.held() - share.Capacity()
+	excess := t.used(p, s, now, part) + ls.held() - part.Capacity()
 	ls[last].right -= max(0, min(excess, added, ls[:last].held()))
 }
 
 // trimCopy keeps a merge from counting this node's loans twice. A copy from a disk records lent units as ordinary
-// charges. If the copy's usage plus the current loans exceeds the region's share, trimCopy removes the excess from
-// the copy. A copy that exceeds the share on its own shows a real debt, and is returned unchanged.
+// charges. If the copy's usage plus the current loans exceeds the region's part, trimCopy removes the excess from
+// the copy. A copy that exceeds the part on its own shows a real debt, and is returned unchanged.
 func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *algorithm.Rule, state algorithm.State) algorithm.State {
-	share := t.rules.at(s.rule.number())
-	if !share.IsPart() || share.Used(rule, state, now) > share.Capacity() {
+	part := t.rules.at(s.rule.number())
+	if !part.IsPart() || part.Used(rule, state, now) > part.Capacity() {
 		return state
 	}
-	fits := max(0, share.Capacity()-p.loans[s.id].held())
-	excess := share.Used(rule, state, now) - fits
+	fits := max(0, part.Capacity()-p.loans[s.id].held())
+	excess := part.Used(rule, state, now) - fits
 	if excess <= 0 {
 		return state
 	}
@@ -298,6 +298,6 @@ func (t *Table) trimCopy(p *partition, s *slot, now int64, rule *algorithm.Rule,
 		rule.Apply(&algorithm.Charge{Mode: algorithm.Refund, Cost: int64(units), Age: rule.Window}, &trimmed, new(limit.Verdict), now)
 		return trimmed
 	}
-	enough := func(units int) bool { return share.Used(rule, refundPrevious(units), now) <= fits }
+	enough := func(units int) bool { return part.Used(rule, refundPrevious(units), now) <= fits }
 	return refundPrevious(sort.Search(int(min(max(state.B, state.C), math.MaxInt)), enough))
 }

@@ -47,8 +47,8 @@ func (t *Table) leaveLine(p *partition, s *slot, now int64) {
 func (t *Table) takeOnLine(p *partition, now int64, s *slot, c *Call, v *limit.Verdict) {
 	line := p.ownLine(s)
 	if t.needsBranching(p, s, now, line) && s.line() != branched {
-		look := c.asPeek()
-		t.decideSlot(p, now, s, &look, v)
+		peek := c.asPeek()
+		t.decideSlot(p, now, s, &peek, v)
 		if v.Allowed {
 			t.branchOut(p, s, now)
 		}

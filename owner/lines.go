@@ -105,5 +105,5 @@ func reportLine(report algorithm.HoldRef) Line {
 	if report.Kind != algorithm.Guess {
 		return noLine
 	}
-	return NewLine(report.Holder)
+	return NewLine(report.Requester)
 }

@@ -72,7 +72,7 @@ func (r *apartRun) deliver(tab *Table, cost int64, report algorithm.HoldRef) {
 func (r *apartRun) report(sender uint64, cost int64, to ...*Table) {
 	r.reports++
 	for _, tab := range to {
-		r.deliver(tab, cost, algorithm.HoldRef{Holder: sender, Serial: r.reports, Kind: algorithm.Guess})
+		r.deliver(tab, cost, algorithm.HoldRef{Requester: sender, Serial: r.reports, Kind: algorithm.Guess})
 	}
 	r.perfect = r.rule.SpendAt(r.perfect, r.now, r.now-1, cost)
 }
@@ -300,11 +300,11 @@ var splitStories = map[string]struct {
 	"a check without an answer is reported": {want: 33, tell: func(r *apartRun, a, b *Table) {
 		r.take(a, 3)
 		r.take(b, 10)
-		r.deliver(b, 3, algorithm.HoldRef{Holder: 9, Serial: 1, Kind: algorithm.Exact})
+		r.deliver(b, 3, algorithm.HoldRef{Requester: 9, Serial: 1, Kind: algorithm.Exact})
 	}},
 	"a Settle reaches both sides": {want: 33, tell: func(r *apartRun, a, b *Table) {
 		held, settled := r.call(a, algorithm.Take, 3), r.call(a, algorithm.Settle, 3)
-		held.Hold = algorithm.HoldRef{Holder: 9, Serial: 1, Kind: algorithm.Exact}
+		held.Hold = algorithm.HoldRef{Requester: 9, Serial: 1, Kind: algorithm.Exact}
 		settled.Hold = held.Hold
 		answer(a, r.now, held)
 		answer(a, r.now, settled)

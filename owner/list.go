@@ -12,7 +12,7 @@ type Page struct {
 	// InUse is how many units running requests hold, by the index in Entries. The states do not include them.
 	InUse map[int]int64
 	// Borrowed is what other regions add to the remaining units of a global limit, by the index in Entries.
-	// It is negative if they claim more than they have lent.
+	// It is negative if their arrears are more than they have lent.
 	Borrowed map[int]int64
 	// Next is where the next page begins, if there is More. The order of counters depends only on their
 	// IDs, so another node can continue from there.
@@ -34,14 +34,14 @@ func (t *Table) List(partition int, now int64, from Cursor) (Page, error) {
 		return Page{}, ErrNotHolder
 	}
 	page := Page{Entries: make([]Entry, 0, min(pageCounters, p.used))}
-	looked, stamps, text := 0, 0, 0
+	seen, stamps, text := 0, 0, 0
 	next, done := p.walk(uint64(from), func(seg *segment, s *slot) bool {
 		if e := t.addToPage(&page, p, now, seg, s); e != nil {
 			stamps += len(e.State.Log)
 			text += len(e.Name)
 		}
-		looked++
-		return looked < pageCounters && stamps < exportStamps && text < pageText
+		seen++
+		return seen < pageCounters && stamps < exportStamps && text < pageText
 	})
 	page.Next, page.More = Cursor(next), !done
 	return page, nil
@@ -67,9 +67,9 @@ func (t *Table) addToPage(page *Page, p *partition, now int64, seg *segment, s *
 	return &page.Entries[index]
 }
 
-// netBorrowed returns the spare units that a counter has borrowed, less those that other regions claim.
+// netBorrowed returns the spare units that a counter has borrowed, less the arrears of other regions.
 func (t *Table) netBorrowed(p *partition, now int64, id ID) int64 {
-	units := -p.loans[id].claimed(now)
+	units := -p.loans[id].arrears(now)
 	if a := p.accounts[id]; a != nil {
 		c := Call{ID: id}
 		c.Rule = a.Rule()

@@ -25,8 +25,8 @@ type class struct {
 }
 
 type chunk struct {
-	stamps []algorithm.Stamp
-	owners []ID // the counter of each block
+	stamps   []algorithm.Stamp
+	counters []ID // the counter of each block
 }
 
 // A block has its class in the low half, and its index within the class in the high half. The zero block is no log.
@@ -45,7 +45,7 @@ const (
 
 const (
 	stampSize = int64(unsafe.Sizeof(algorithm.Stamp{}))
-	ownerSize = int64(unsafe.Sizeof(ID{}))
+	idSize    = int64(unsafe.Sizeof(ID{}))
 	chunkSize = int64(unsafe.Sizeof(chunk{}))
 )
 
@@ -99,11 +99,11 @@ func (b block) shared() int {
 }
 
 func (b block) chunkBytes() int64 {
-	return chunkSize + (stampSize*int64(b.size())+ownerSize)<<b.shared()
+	return chunkSize + (stampSize*int64(b.size())+idSize)<<b.shared()
 }
 
-// place returns the chunk that has a block, and the block's position in it.
-func (l *logs) place(b block) (*chunk, int) {
+// locate returns the chunk that has a block, and the block's position in it.
+func (l *logs) locate(b block) (*chunk, int) {
 	shared := b.shared()
 	return &l.classes[b.class()].chunks[b.index()>>shared], b.index() & (1<<shared - 1)
 }
@@ -113,15 +113,15 @@ func (l *logs) at(b block) []algorithm.Stamp {
 	if b == 0 {
 		return nil
 	}
-	c, i := l.place(b)
+	c, i := l.locate(b)
 	size := b.size()
 	return c.stamps[i*size : (i+1)*size : (i+1)*size]
 }
 
-// owner returns the counter that has a block.
-func (l *logs) owner(b block) *ID {
-	c, i := l.place(b)
-	return &c.owners[i]
+// counter returns the counter that has a block.
+func (l *logs) counter(b block) *ID {
+	c, i := l.locate(b)
+	return &c.counters[i]
 }
 
 // last returns the last block of a class, or false if the class has none.
@@ -168,7 +168,7 @@ func (l *logs) allocate(id ID, shape block) block {
 	}
 	b := newBlock(shape.class(), c.blocks)
 	c.blocks++
-	*l.owner(b) = id
+	*l.counter(b) = id
 	return b
 }
 
@@ -181,8 +181,8 @@ func (l *logs) free(b block) (moved ID, ok bool, released int64) {
 	}
 	if last, _ := l.last(b.class()); b != last {
 		copy(l.at(b), l.at(last))
-		moved, ok = *l.owner(last), true
-		*l.owner(b) = moved
+		moved, ok = *l.counter(last), true
+		*l.counter(b) = moved
 	}
 	c := &l.classes[b.class()]
 	c.blocks--

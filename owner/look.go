@@ -16,19 +16,19 @@ const (
 	TallyConfirm                  // says that the owner has counted the cost, or that a hold has cost its estimate
 )
 
-// The answer to a look can have one of these marks in Held, which no other answer to a Peek uses.
+// The answer to a look can have one of these flags in Held, which no other answer to a Peek uses.
 const (
-	tallyMark   = 1
-	countedMark = 2
+	tallyFlag   = 1
+	countedFlag = 2
 )
 
-func markLook(v *limit.Verdict, mark int64) {
-	v.Held = mark
+func addFlag(v *limit.Verdict, flag int64) {
+	v.Held = flag
 	v.InUse++ // Held is encoded only if InUse is not zero
 }
 
-func cutMark(v *limit.Verdict, mark int64) (marked bool) {
-	if v.Held != mark {
+func cutFlag(v *limit.Verdict, flag int64) (found bool) {
+	if v.Held != flag {
 		return false
 	}
 	v.Held = 0
@@ -36,17 +36,17 @@ func cutMark(v *limit.Verdict, mark int64) (marked bool) {
 	return true
 }
 
-// CutCountedMark reports whether the answer to a look says that the owner has counted the check. If so, it turns the
+// CutCountedFlag reports whether the answer to a look says that the owner has counted the check. If so, it turns the
 // answer into an allowance. The answer travels as a denial, because the copy has added nothing to its tally.
-func CutCountedMark(v *limit.Verdict) (marked bool) {
-	marked = cutMark(v, countedMark)
-	v.Allowed = v.Allowed || marked
-	return marked
+func CutCountedFlag(v *limit.Verdict) (found bool) {
+	found = cutFlag(v, countedFlag)
+	v.Allowed = v.Allowed || found
+	return found
 }
 
-// CutTallyMark reports whether a tally has decided a look, and removes that mark from the answer. An answer without the
-// mark is either a denial by the copy alone, or an allowance that proves nothing because the copy may be incomplete.
-func CutTallyMark(v *limit.Verdict) (marked bool) { return cutMark(v, tallyMark) }
+// CutTallyFlag reports whether a tally has decided a look, and removes that flag from the answer. An answer without the
+// flag is either a denial by the copy alone, or an allowance that proves nothing because the copy may be incomplete.
+func CutTallyFlag(v *limit.Verdict) (found bool) { return cutFlag(v, tallyFlag) }
 
 // look answers a look in any phase. The error is ErrNotHolder if the table cannot tell. A TallyTake changes the tally
 // only if it is allowed.
@@ -91,7 +91,7 @@ func (ts tallies) look(p *partition, now int64, c *Call, v *limit.Verdict) error
 		ts.store(p, c.ID, &y)
 	}
 	if p.complete || !v.Allowed {
-		markLook(v, tallyMark)
+		addFlag(v, tallyFlag)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (ts tallies) showCounted(p *partition, now int64, c *Call, v *limit.Verdict
 	y = y.under(c.Rule, now)
 	left := ts.peek(p, now, c, ts.usage(p, now, c.ID, &y))
 	*v = limit.Verdict{Limit: left.Limit, Remaining: left.Remaining, Delay: left.Delay, ResetAfter: left.ResetAfter}
-	markLook(v, countedMark)
+	addFlag(v, countedFlag)
 }
 
 // usage updates a tally, and returns the state that its counter would have with the tallied requests.

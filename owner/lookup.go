@@ -17,5 +17,5 @@ func (t *Table) RuleOf(partition int, id ID) *algorithm.Rule {
 	return t.rules.at(at.slot().rule.number())
 }
 
-// ReceiptName returns the name of the receipt of a global limit's counter.
-func (t *Table) ReceiptName(id ID) []byte { return t.receiptOf(&account{id: id}).Counter }
+// PaymentsName returns the name of the payments counter of a global limit's counter.
+func (t *Table) PaymentsName(id ID) []byte { return t.paymentsOf(&account{id: id}).Counter }

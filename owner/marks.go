@@ -11,8 +11,8 @@ import (
 // in a map beside the counters, and a check never looks at them. DESIGN.md has the reasons.
 
 const (
-	markBytes = 144 // an entry of partition.marks, in a map that has just grown
-	markShare = 8   // the marks of refunds get at most this part of the memory
+	markBytes   = 144 // an entry of partition.marks, in a map that has just grown
+	markDivisor = 8   // the marks of refunds get at most this part of the memory
 )
 
 // marking is what the marks of all partitions share.
@@ -37,7 +37,7 @@ func (t *Table) setMark(p *partition, id ID, m algorithm.Mark) {
 	t.countMarks(p, len(p.marks.m)-before)
 }
 
-func (t *Table) dropMark(p *partition, at place) {
+func (t *Table) dropMark(p *partition, at position) {
 	id := at.slot().id
 	if _, marked := p.marks.m[id]; !marked {
 		return
@@ -66,7 +66,7 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 	if _, marked := p.marks.m[c.ID]; marked {
 		return true
 	}
-	room := t.memory.max / markShare
+	room := t.memory.max / markDivisor
 	if c.Age > 0 { // it undoes a denied request, and any client can cause many of those
 		room /= 2
 	}
@@ -77,7 +77,7 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v *limit.Verdict) {
 	t.saveTotal(p, s, now)
 	if t.refundEnded(p, s, now, c) {
-		*v = t.look(p, s, now, c.Rule)
+		*v = t.peekOne(p, s, now, c.Rule)
 		v.Allowed, v.RetryAfter = true, 0
 		return
 	}

@@ -419,7 +419,7 @@ func TestResetEmptiesTheCounter(t *testing.T) {
 		holder := newSingle(t, rule, Holding).do(now, 100)
 		now += int64(59*time.Second + 500*time.Millisecond)
 		overdraft := holder.call(algorithm.Settle, 190)
-		overdraft.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
+		overdraft.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Requester: 1, Serial: 1}
 		decide(t, holder.Table, now, overdraft)
 		holder.wantLeft(now, 0, "before")
 		before := holder.copy(now)
@@ -442,7 +442,7 @@ func TestResetKeepsWhatIsLentOrHeld(t *testing.T) {
 			t.Fatalf("%+v, %v; want a loan", lent, err)
 		}
 		hold := holder.call(algorithm.Take, 30)
-		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
+		hold.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Requester: 1, Serial: 1}
 		decide(t, holder.Table, now, hold)
 		before := holder.copy(now)
 		if v := decide(t, holder.Table, now, holder.call(algorithm.Refund, limit.MaxCost)); v.Remaining != 10_000-lent.Right-30 {
@@ -454,7 +454,7 @@ func TestResetKeepsWhatIsLentOrHeld(t *testing.T) {
 }
 
 func TestMarksAreBounded(t *testing.T) {
-	const memory, room = 1 << 20, 1 << 20 / markShare / markBytes
+	const memory, room = 1 << 20, 1 << 20 / markDivisor / markBytes
 	rule, now := perMinute(t, limit.FixedWindow, 1000), minuteStart
 	holder := single{holding(Config{Partitions: 1, Memory: memory}), t, rule}
 	refundMany := func(from int, age time.Duration) int64 {

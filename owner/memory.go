@@ -2,9 +2,9 @@ package owner
 
 import "sync/atomic"
 
-// marginShare divides the bound on memory. Clients that have a counter or a hold may exceed the bound by this part,
+// marginDivisor divides the bound on memory. Clients that have a counter or a hold may exceed the bound by this part,
 // so that a flood of new counters does not harm them. Half of the margin is only for holds.
-const marginShare = 16
+const marginDivisor = 16
 
 // admission says how much memory something may take.
 type admission uint8
@@ -84,9 +84,9 @@ func (m *memory) committed() int64 { return max(m.used.Load(), m.afterFailure(0)
 func (m *memory) limit(may admission) int64 {
 	switch may {
 	case withinMargin:
-		return m.max + m.max/marginShare/2
+		return m.max + m.max/marginDivisor/2
 	case belowBound:
-		return m.max - m.max/marginShare/2
+		return m.max - m.max/marginDivisor/2
 	}
 	return m.max
 }

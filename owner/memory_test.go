@@ -108,7 +108,7 @@ func TestLogsStayWithinTheMargin(t *testing.T) {
 		if used := tab.Stats().Bytes; used > tab.memory.limit(withinMargin) {
 			t.Fatalf("%d bytes after %d requests", used, request)
 		}
-		if used := replica.Stats().Bytes; used > memory+memory/marginShare {
+		if used := replica.Stats().Bytes; used > memory+memory/marginDivisor {
 			t.Fatalf("the replica has %d bytes after %d requests", used, request)
 		}
 	}
@@ -171,14 +171,14 @@ func TestFullTableCanTakeOver(t *testing.T) {
 					}
 					fillUp(t, tab, fmt.Sprint("/", round), rule)
 					check(t, tab)
-					if s := tab.Stats(); s.Bytes > s.MaxBytes+s.MaxBytes/marginShare || s.Bytes < s.MaxBytes*4/5 || s.MaxBytes > memory/3 {
+					if s := tab.Stats(); s.Bytes > s.MaxBytes+s.MaxBytes/marginDivisor || s.Bytes < s.MaxBytes*4/5 || s.MaxBytes > memory/3 {
 						t.Fatalf("%v, %d bytes: a full table has %+v", algorithm, memory, s)
 					}
 					for p := node; p < partitions; p += 3 {
 						moveCounters(t, tab, survivor, p)
 					}
 				}
-				if used := survivor.Stats().Bytes; used > memory+memory/marginShare {
+				if used := survivor.Stats().Bytes; used > memory+memory/marginDivisor {
 					t.Fatalf("%v, round %d: the survivor needs %d bytes of %d", algorithm, round, used, memory)
 				}
 				all = survivor
@@ -206,7 +206,7 @@ func TestFullTableDropsLateCostsButNoReset(t *testing.T) {
 	before := tab.Stats()
 	for i := range 2000 {
 		c := with(on(tab, "late"+key(i), rule), algorithm.Settle, 1)
-		c.Hold.Holder, c.Hold.Serial = 1, uint64(i+1)
+		c.Hold.Requester, c.Hold.Serial = 1, uint64(i+1)
 		decide(t, tab, start, c)
 	}
 	after := tab.Stats()

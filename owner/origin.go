@@ -122,13 +122,13 @@ func (t *Table) mergeCopy(p *partition, now int64, s *slot, theirs *version, e *
 // mustFollow reports whether a replica has to change to its holder's rule before a merge, which keeps the larger rule.
 // Under another algorithm, the replica would count each later copy in addition to its usage so far. Under a larger
 // limit, its bucket would refill too fast.
-func (t *Table) mustFollow(p *partition, now int64, s *slot, holders *algorithm.Rule) bool {
+func (t *Table) mustFollow(p *partition, now int64, s *slot, holderRule *algorithm.Rule) bool {
 	ours := t.rules.at(s.rule.number())
-	if ours.Algorithm != holders.Algorithm {
+	if ours.Algorithm != holderRule.Algorithm {
 		return true
 	}
-	isLowered := ours.Window == holders.Window && ours.Capacity() > holders.Capacity() && holders.Scope != limit.ScopeGlobal
-	return isLowered && ours.Used(ours, p.state(s, ours), now) <= holders.Capacity()
+	isLowered := ours.Window == holderRule.Window && ours.Capacity() > holderRule.Capacity() && holderRule.Scope != limit.ScopeGlobal
+	return isLowered && ours.Used(ours, p.state(s, ours), now) <= holderRule.Capacity()
 }
 
 // insertCopy adds a counter for which there is room.

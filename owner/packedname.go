@@ -10,7 +10,7 @@ import (
 // The hash in a hidden name is longer than many keys. So if a hidden name comes right after a prefix, the prefix reaches
 // to its tilde, and the stored form has the hash as bytes instead of Base64. Other prefixes end with a zero byte.
 
-// maxBeforeTilde is how many bytes may lie between a prefix's zero and the tilde: the key's length and a mark.
+// maxBeforeTilde is how many bytes may lie between a prefix's zero and the tilde: the key's length and a flag.
 const maxBeforeTilde = 2
 
 // hashAfterTilde returns the hash that follows a tilde at the start of text.

@@ -2,23 +2,22 @@ package owner
 
 import "sync/atomic"
 
-// Place says where the counters of a cluster lie: it has the seed of their hash. All parts of a
-// node share one. A node may learn the seed of its cluster late, and has another when its cluster
-// has joined a larger one; its counters are then placed again, see Table.Detach.
-type Place struct{ seed atomic.Uint64 }
+// A SharedSeed is the seed that all parts of a node use. A node may learn the seed of its cluster late, and gets
+// another when its cluster joins a larger one. Its counters are then hashed again; see Table.Detach.
+type SharedSeed struct{ seed atomic.Uint64 }
 
-// NewPlace begins with a seed.
-func NewPlace(s Seed) *Place {
-	p := new(Place)
-	p.Set(s)
-	return p
+// NewSharedSeed begins with a seed.
+func NewSharedSeed(seed Seed) *SharedSeed {
+	s := new(SharedSeed)
+	s.Set(seed)
+	return s
 }
 
 // Set replaces the seed.
-func (p *Place) Set(s Seed) { p.seed.Store(uint64(s)) }
+func (s *SharedSeed) Set(seed Seed) { s.seed.Store(uint64(seed)) }
 
-// Seed is the present one.
-func (p *Place) Seed() Seed { return Seed(p.seed.Load()) }
+// Load returns the current seed.
+func (s *SharedSeed) Load() Seed { return Seed(s.seed.Load()) }
 
 // ID names the counter.
-func (p *Place) ID(counter []byte) ID { return p.Seed().ID(counter) }
+func (s *SharedSeed) ID(counter []byte) ID { return s.Load().ID(counter) }

@@ -11,8 +11,8 @@ import (
 // A call that was hashed before the seed changed makes no counter: nobody would find it again. Nor is
 // anything charged of its group.
 func TestCallsOfAnEarlierSeed(t *testing.T) {
-	place := NewPlace(7)
-	tab := holding(Config{Partitions: 4, Place: place})
+	place := NewSharedSeed(7)
+	tab := holding(Config{Partitions: 4, Seed: place})
 	rule := mustRule(t, per(5, time.Hour, limit.FixedWindow))
 	if v, err := answer(tab, start, on(tab, "before", rule)); err != nil || !v.Allowed {
 		t.Fatalf("%+v, %v", v, err)

@@ -50,7 +50,7 @@ func (l layout) prepareSegment(p *partition, entries []Entry) (seen int) {
 	return seen
 }
 
-// expect divides a partition into enough segments for so many more counters, and tells each segment its share.
+// expect divides a partition into enough segments for so many more counters, and tells each segment how many it will get.
 func (l layout) expect(p *partition, counters, names int) {
 	depth := uint8(bits.Len(uint(max((p.used+counters)/l.large, names/segmentText))))
 	if p.used == 0 {
@@ -64,11 +64,11 @@ func (l layout) expect(p *partition, counters, names int) {
 		if s.slots.depth < depth && l.split(p, s, beyondBound) {
 			continue
 		}
-		share := counters
+		expected := counters
 		if s.slots.depth > 0 { // some segments get more than the average
-			share = counters>>s.slots.depth*17/16 + 1
+			expected = counters>>s.slots.depth*17/16 + 1
 		}
-		s.expected = int32(share)
+		s.expected = int32(expected)
 		s.text = int32(names>>s.slots.depth*17/16 + 1)
 		lo, more = s.end()
 	}

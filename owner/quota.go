@@ -16,7 +16,7 @@ import (
 // shortestQuota is the shortest window of a limit that has quota events.
 const shortestQuota = time.Hour
 
-// A Threshold is [Config].QuotaShare of a limit, or all of it.
+// A Threshold is [Config].QuotaPercent of a limit, or all of it.
 type Threshold struct {
 	Limit  int64
 	UsedUp bool
@@ -62,10 +62,10 @@ func (t *Table) nameForQuota(p *partition, s *slot, rule *algorithm.Rule) []byte
 	return t.prefixes.nameOf(at.seg, s)
 }
 
-// watches reports whether the counters of a rule have quota events. A region sees only its share of a global limit,
+// watches reports whether the counters of a rule have quota events. A region sees only its part of a global limit,
 // and a store that does not send its library's limit has the largest one.
 func (t *Table) watches(rule *algorithm.Rule) bool {
-	if t.quotaShare == 0 {
+	if t.quotaPercent == 0 {
 		return false
 	}
 	isLong := rule.Window >= shortestQuota || rule.Calendar != limit.NoCalendar
@@ -73,12 +73,12 @@ func (t *Table) watches(rule *algorithm.Rule) bool {
 	return isLong && isKnown && rule.Capacity() > 0 && !rule.IsPart()
 }
 
-// reaches reports whether a usage is at or above a threshold. With a share of 100%, only UsedUp can be reached.
+// reaches reports whether a usage is at or above a threshold. With a percentage of 100, only UsedUp can be reached.
 func (t *Table) reaches(used int64, at Threshold) bool {
 	if at.UsedUp {
 		return used >= at.Limit
 	}
-	return t.quotaShare < 100 && min(used, at.Limit)*100 >= at.Limit*t.quotaShare
+	return t.quotaPercent < 100 && min(used, at.Limit)*100 >= at.Limit*t.quotaPercent
 }
 
 func (q quota) thresholds() [2]Threshold {

@@ -23,7 +23,7 @@ type quotaTest struct {
 
 func newQuotaTest(t *testing.T, spec limit.Spec) *quotaTest {
 	t.Helper()
-	return &quotaTest{t, holding(Config{Partitions: 2, QuotaShare: 80}), mustRule(t, spec), start}
+	return &quotaTest{t, holding(Config{Partitions: 2, QuotaPercent: 80}), mustRule(t, spec), start}
 }
 
 func (q *quotaTest) call(mode algorithm.Mode, cost int64) *Call {
@@ -99,7 +99,7 @@ func TestHoldCountsTowardsQuotaEventsWhenItIsSettled(t *testing.T) {
 		want       string
 	}{{100, 10, ""}, {5, 75, "alice near at 85"}, {5, 40, "alice out at 125"}} {
 		c := q.call(algorithm.Take, step.held)
-		c.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(i + 1), Kind: algorithm.Exact}
+		c.Hold = algorithm.HoldRef{Requester: 1, Serial: uint64(i + 1), Kind: algorithm.Exact}
 		_, _ = answer(q.table, q.now, c)
 		q.expect("")
 		c.Mode = algorithm.Settle
@@ -123,7 +123,7 @@ func TestHoldUnderALowerLimitHasItsQuotaEvents(t *testing.T) {
 	q.do(algorithm.Take, 45)
 	q.rule = mustRule(t, per(50, time.Hour, limit.FixedWindow))
 	c := q.call(algorithm.Take, 1)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	_, _ = answer(q.table, q.now, c)
 	q.expect("alice near at 45")
 }
@@ -153,7 +153,7 @@ func TestAnOldCopyWithALargerLimitRepeatsNoQuotaEvent(t *testing.T) {
 	q.expect("alice near at 10, alice out at 10")
 	newer, _, _ := q.table.Export(partition, q.now, 0, 10)
 	for _, copies := range [][]Entry{slices.Concat(older, newer), slices.Concat(newer, older)} {
-		q.table = holding(Config{Partitions: 2, QuotaShare: 80})
+		q.table = holding(Config{Partitions: 2, QuotaPercent: 80})
 		if err := q.table.Import(partition, q.now, copies); err != nil {
 			t.Fatal(err)
 		}
@@ -170,7 +170,7 @@ func TestInheritedLoansMakeTheirQuotaEventOnce(t *testing.T) {
 	partition := q.call(algorithm.Peek, 1).Partition
 	entries, _, _ := q.table.Export(partition, q.now, 0, 10)
 	entries[0].Held = 20
-	q.table = holding(Config{Partitions: 2, QuotaShare: 80})
+	q.table = holding(Config{Partitions: 2, QuotaPercent: 80})
 	for range 2 {
 		if err := q.table.Import(partition, q.now, entries); err != nil {
 			t.Fatal(err)
@@ -229,7 +229,7 @@ func TestLawQuotaEventsComeOnceWhenTheyAreTrue(t *testing.T) {
 			}
 			return mustRule(t, per(maxUnits, 24*time.Hour, limit.FixedWindow))
 		}
-		cfg := Config{Partitions: 1, QuotaShare: 80}
+		cfg := Config{Partitions: 1, QuotaPercent: 80}
 		table, now := holding(cfg), start
 		now -= now % int64(24*time.Hour)
 		maxUnits := int64(10)

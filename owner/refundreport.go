@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// refundIDShare divides the table's memory: the ids of reports may use this part of it before refunds go without.
-	refundIDShare = 16
+	// refundIDDivisor divides the table's memory: the ids of reports may use this part of it before refunds go without.
+	refundIDDivisor = 16
 
 	// promptRefund is for how long after its charge a bucket gets a refund in full, however fast it refills.
 	promptRefund = 50 * time.Millisecond
@@ -57,10 +57,10 @@ func (t *Table) noteIntact(p *partition, to Phase) {
 
 // rememberRefund adds the id of a refund to its counter, and reports whether there was room.
 func (t *Table) rememberRefund(p *partition, now int64, c *Call) bool {
-	if t.memory.reportIDs.Load()*countedReportBytes >= t.memory.max/refundIDShare {
+	if t.memory.reportIDs.Load()*countedReportBytes >= t.memory.max/refundIDDivisor {
 		return false
 	}
-	return p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial})
+	return p.reports.add(&p.memory, now, c.ID, CountedReport{Requester: c.Hold.Requester, Serial: c.Hold.Serial})
 }
 
 // refilledSince returns how many whole units a bucket refills in the given time. A bucket has no history, so those

@@ -41,7 +41,7 @@ type entry struct {
 }
 
 const (
-	// ruleBytes is about what a compiled rule takes on the heap, with its place in the registry.
+	// ruleBytes is about what a compiled rule takes on the heap, with its entry in the registry.
 	ruleBytes = 512
 	// uncountedRuleBytes is the room for rules that a table has in addition to its memory. Most tables need no more.
 	uncountedRuleBytes = 1024 * ruleBytes
@@ -169,7 +169,7 @@ func (g *registry) tidy() {
 }
 
 // retain counts one more reference, unless there is none: then the rule may be
-// forgotten at any moment, and only the holder of the registry's lock may
+// forgotten at any moment, and only a goroutine with the registry's lock may
 // revive it.
 func (e *entry) retain() bool {
 	for {

@@ -47,13 +47,13 @@ func (t *Table) rehashStep(p *partition, from uint64, seed Seed, wasReset func(I
 	defer p.mu.Unlock()
 	now := max(t.now(), p.floor)
 	outdated := make([]ID, 0, rehashSlots)
-	looked := 0
+	seen := 0
 	next, done = p.walk(from, func(seg *segment, s *slot) bool {
 		if s.id != seed.ID(t.prefixes.nameOf(seg, s)) && !p.isHeld(s.id) {
 			outdated = append(outdated, s.id)
 		}
-		looked++
-		return looked < rehashSlots
+		seen++
+		return seen < rehashSlots
 	})
 	for _, id := range outdated {
 		t.rehashCounter(p, now, id, seed, wasReset)

@@ -47,7 +47,7 @@ func TestRehashChangesNoVerdict(t *testing.T) {
 					charge, open = open[0], open[1:]
 					charge.Mode = algorithm.Settle
 				case alg == limit.Concurrency || step%2 == 0:
-					charge.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(step + 1), Kind: algorithm.Exact}
+					charge.Hold = algorithm.HoldRef{Requester: 1, Serial: uint64(step + 1), Kind: algorithm.Exact}
 				}
 				var verdicts [2]limit.Verdict
 				for i, table := range tables {
@@ -79,7 +79,7 @@ func TestRehashDoesNotUndoAReset(t *testing.T) {
 		oldSeed, newSeed Seed = 1, 2
 		now                   = int64(1000 * time.Hour)
 	)
-	hold := algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	hold := algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	for _, alg := range []limit.Algorithm{limit.TokenBucket, limit.FixedWindow, limit.SlidingWindowLog, limit.SlidingWindowCounter} {
 		rule, err := algorithm.NewRule(limit.Spec{Algorithm: alg, Limit: 10, Window: time.Hour})
 		if err != nil {

@@ -29,14 +29,14 @@ func copyRefuses(t *Table, p *partition, now int64, c *Call, v *limit.Verdict) b
 	s := at.slot()
 	now = max(now, p.floor)
 	held := t.lent(p, s, now)
-	rule, look := t.rules.at(s.rule.number()), c.Charge
-	look.Mode, look.Cost = algorithm.Peek, c.Least()
+	rule, peek := t.rules.at(s.rule.number()), c.Charge
+	peek.Mode, peek.Cost = algorithm.Peek, c.Least()
 	state := p.state(s, rule)
 	if rule != c.Rule && rule.ID() != c.Rule.ID() {
-		c.Rule.ApplyCarried(rule, &look, &state, v, now)
+		c.Rule.ApplyCarried(rule, &peek, &state, v, now)
 	} else {
-		rule.Apply(&look, &state, v, now)
+		rule.Apply(&peek, &state, v, now)
 	}
-	c.Rule.BesideLent(v, now, look.Cost, held)
+	c.Rule.BesideLent(v, now, peek.Cost, held)
 	return !v.Allowed
 }

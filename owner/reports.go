@@ -10,9 +10,9 @@ import (
 
 // answerReport answers a fallback report. A report that arrives twice is applied once.
 func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := t.holder(p, now, c.Hold.Holder)
+	by := t.requester(p, now, c.Hold.Requester)
 	at := now - int64(min(c.Age, 2*limit.MaxWindow))
-	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
+	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Requester, c.Hold.Serial)
 	isRefund := c.Kind() == KindRefundReport
 	voidFrom := at
 	if isRefund {
@@ -50,7 +50,7 @@ func (t *Table) chargeReport(p *partition, now, allowedAt int64, c *Call) error 
 		return err
 	}
 	t.spendAt(p, s, now, allowedAt, c)
-	p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
+	p.reports.add(&p.memory, now, c.ID, CountedReport{Requester: c.Hold.Requester, Serial: c.Hold.Serial, Cost: c.Cost})
 	return nil
 }
 
@@ -75,8 +75,8 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 		t.carry(p, s, now, c.Rule)
 	}
 	if c.Rule.IsPart() {
-		// If the region's share is too small, the excess becomes a debt, which the other regions pay.
-		t.trimReceipt(p, now, c)
+		// If the region's part is too small, the excess becomes a debt, which the other regions pay.
+		t.trimPayments(p, now, c)
 		t.allowOverdraft(p, s, now, c.Cost)
 		defer t.watchDebt(p, now, c)
 	}

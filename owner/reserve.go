@@ -7,19 +7,19 @@ import (
 
 // reserve answers a Take that holds its cost, or the Peek before it. To ask twice takes once.
 func (t *Table) reserve(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := t.holder(p, now, c.Hold.Holder)
+	by := t.requester(p, now, c.Hold.Requester)
 	had, known := by.running.m[c.Hold.Serial]
-	look := Call{ID: c.ID, Charge: algorithm.Charge{Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}}
-	look.precedesTake = c.wantsQuota()
+	peek := Call{ID: c.ID, Charge: algorithm.Charge{Rule: c.Rule, Cost: c.Least(), Mode: algorithm.Peek, Window: c.Window}}
+	peek.precedesTake = c.wantsQuota()
 	at, found := p.find(c.ID)
 	if found {
-		t.decideHeld(p, now, at.slot(), p.inUse(c.ID)-had.counts(), &look, v) // as if this one were not there
+		t.decideHeld(p, now, at.slot(), p.inUse(c.ID)-had.counts(), &peek, v) // as if this one were not there
 	} else {
-		*v = c.Rule.Peek(algorithm.State{}, now, look.Cost)
+		*v = c.Rule.Peek(algorithm.State{}, now, peek.Cost)
 	}
 	units, fits := c.Cost, v.Allowed
 	if c.Rule.IsPart() {
-		t.besideOtherRegions(p, now, &look, v)
+		t.besideOtherRegions(p, now, &peek, v)
 	}
 	switch {
 	case by.hasSettled(c.Hold.Serial):
@@ -99,7 +99,7 @@ func (t *Table) slotFor(p *partition, now int64, c *Call, may admission) (*slot,
 	}
 	var fresh algorithm.State
 	switch {
-	case !t.Places(c.ID, c.Counter):
+	case !t.IsCurrentID(c.ID, c.Counter):
 		return nil, ErrNotHolder
 	case may != withinBound && t.layout.makeRoom(p, c.ID, c.Counter, 0, may):
 		t.insert(p, c.ID, c.Counter, c.Rule, &fresh)

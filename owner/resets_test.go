@@ -13,7 +13,7 @@ import (
 func (s single) report(now, allowedAt, cost int64) single {
 	c := s.call(algorithm.Settle, cost)
 	c.Age = time.Duration(now - allowedAt)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: uint64(allowedAt), Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: uint64(allowedAt), Kind: algorithm.Exact}
 	decide(s.t, s.Table, now, c)
 	return s
 }

@@ -63,11 +63,11 @@ type source struct {
 
 // draft is a segment to be. What it will take is known before it is made.
 type draft struct {
-	low    uint64
-	slots  slots
-	places int // in the array of slots
-	text   int // bytes for names: enough if those to come are as long as these
-	from   [2]source
+	low       uint64
+	slots     slots
+	positions int // in the array of slots
+	text      int // bytes for names: enough if those to come are as long as these
+	from      [2]source
 
 	leastText int // bytes for the names that are known
 }
@@ -108,7 +108,7 @@ func drafted(low uint64, depth uint8, names int, from ...source) draft {
 
 func (d *draft) setHomes(homes int) {
 	d.slots.homes = homes
-	d.places = max(homes, d.lay(nil)) + tail
+	d.positions = max(homes, d.lay(nil)) + tail
 }
 
 // halves are the segments of the lower and the upper half of the range.
@@ -121,20 +121,20 @@ func (s *segment) halves() (low, high draft) {
 	return low, high
 }
 
-func (d *draft) bytes() int64 { return segmentSize + int64(d.places)*slotSize + int64(d.text) }
+func (d *draft) bytes() int64 { return segmentSize + int64(d.positions)*slotSize + int64(d.text) }
 
 // build makes the segment. Its names lie in the order of its counters.
 func (d *draft) build() *segment {
 	s := &segment{low: d.low, slots: d.slots}
-	if d.places > 0 {
-		s.slots.at = make([]slot, d.places)
+	if d.positions > 0 {
+		s.slots.at = make([]slot, d.positions)
 		s.names.text = make([]byte, 0, d.text)
 		d.lay(s)
 	}
 	return s
 }
 
-// lay copies the counters to their places in s and returns the first place
+// lay copies the counters to their positions in s and returns the first position
 // behind the last; without s it only measures.
 func (d *draft) lay(s *segment) (end int) {
 	for _, f := range d.from {

@@ -11,11 +11,11 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// endHold answers a Settle. One of a hold that this node does not know is charged all the same: its holder was
+// endHold answers a Settle. One of a hold that this node does not know is charged all the same: its requester was
 // taken for dead, or has admitted it by on_failure. But its cost is dropped if not even the margin has room for
 // its counter, because a flood can cause any number of such holds.
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := t.holder(p, now, c.Hold.Holder)
+	by := t.requester(p, now, c.Hold.Requester)
 	h, known := by.running.m[c.Hold.Serial]
 	first := known || !by.hasSettled(c.Hold.Serial)
 	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {
@@ -68,15 +68,15 @@ func (t *Table) spend(p *partition, s *slot, now int64, h algorithm.Held, cost i
 
 // sharedHold is a hold of a bucket that has to wait for its turn to fade.
 type sharedHold struct {
-	at             int64
-	holder, serial uint64
+	at                int64
+	requester, serial uint64
 }
 
 func (a sharedHold) compare(b sharedHold) int {
 	if a.at != b.at {
 		return cmp.Compare(a.at, b.at)
 	}
-	return cmp.Or(cmp.Compare(a.serial, b.serial), cmp.Compare(a.holder, b.holder))
+	return cmp.Or(cmp.Compare(a.serial, b.serial), cmp.Compare(a.requester, b.requester))
 }
 
 // fadeHolds reduces what long holds count for. It changes no counter's state.
@@ -84,7 +84,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	p.holds.due = math.MaxInt64
 	p.holds.rested = now + int64(restAfterFading(p.holds.len()))
 	var shared []sharedHold
-	for id, by := range p.holds.holders {
+	for id, by := range p.holds.requesters {
 		for serial, h := range by.running.m {
 			if h.state != Running { // a doubtful hold may have been refused
 				continue
@@ -107,7 +107,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	slices.SortFunc(shared, sharedHold.compare)
 	states := map[ID]algorithm.State{}
 	for _, next := range shared {
-		by := p.holds.holders[next.holder]
+		by := p.holds.requesters[next.requester]
 		h := by.running.m[next.serial]
 		rule, state := t.counterOf(p, &h)
 		if later, seen := states[h.id]; seen {

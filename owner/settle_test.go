@@ -20,7 +20,7 @@ func (d *desk) stored() (w algorithm.Shipped) {
 	return w
 }
 
-// move gives the counter to a new table. After a crash, the holds come from their holder, to which they all run.
+// move gives the counter to a new table. After a crash, the holds come from their requester, to which they all run.
 func (d *desk) move(crash bool) {
 	state, holds := d.rule.Receive(d.stored(), d.now), d.ExportHolds(0, d.now)
 	d.Table = newDesk(d.rule).Table
@@ -134,7 +134,7 @@ func TestLongHoldsFade(t *testing.T) {
 func TestUnitsThatAnOlderNodeChargedAreNotChargedAgain(t *testing.T) {
 	for _, rule := range reservable() {
 		d := newDesk(rule)
-		d.ImportHolds(0, d.now, []Hold{{Holder: 7, Serial: 1, State: Lapsed, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: rule, Units: 50, Age: heldWindow}})
+		d.ImportHolds(0, d.now, []Hold{{Requester: 7, Serial: 1, State: Lapsed, ID: Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: rule, Units: 50, Age: heldWindow}})
 		d.pass(time.Second, true)
 		before := d.look().Remaining
 		d.settle(1, 57)

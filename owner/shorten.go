@@ -50,7 +50,7 @@ func (t *Table) shortenLogs(p *partition, now int64, class int) (found bool) {
 		}
 		found = true
 		p.floor = max(p.floor, now) // stamps that have expired by now are dropped
-		at, _ := p.find(*p.logs.owner(b))
+		at, _ := p.find(*p.logs.counter(b))
 		rule := t.rules.at(at.slot().rule.number())
 		state := rule.Receive(rule.Ship(p.state(at.slot(), rule), now), now)
 		smaller := block(class - 1)

@@ -17,19 +17,19 @@ const (
 	slotSize = int64(unsafe.Sizeof(slot{}))
 
 	minHomes = 8
-	tail     = 16 // places behind the last home, for those that are pushed out
+	tail     = 16 // positions behind the last home, for those that are pushed out
 )
 
 // slots is a sorted array with gaps: the counters stand in the order of ID.Lo,
 // each at its home or pushed to the right of it by its neighbours, never with
 // a gap between. This is linear probing with the probe sequences kept in order
 // (Amble and Knuth, "Ordered hash tables", 1974): a search that fails ends as
-// soon as one that succeeds, removal leaves no tombstone, a larger copy or one
+// soon as one that succeeds, removal leaves no trace, a larger copy or one
 // half is made in one pass from left to right, and a walk can go on after any
 // change.
 type slots struct {
 	at    []slot
-	homes int   // how many of the places are homes
+	homes int   // how many of the positions are homes
 	depth uint8 // in so many leading bits of Lo all counters here agree
 	used  int
 }
@@ -40,7 +40,7 @@ func (s *slots) home(lo uint64) int {
 	return int(hi)
 }
 
-// find returns the counter's place, or else the place to insert it at.
+// find returns the counter's position, or else the position to insert it at.
 func (s *slots) find(id ID) (i int, found bool) {
 	for i = s.home(id.Lo); i < len(s.at) && s.at[i].rule != 0 && s.at[i].id.Lo <= id.Lo; i++ {
 		if s.at[i].id == id {
@@ -64,7 +64,7 @@ func (s *slots) insert(v slot) {
 }
 
 // remove takes out the counter at i. Those it had pushed from their homes move
-// back by one place, so that no gap cuts a later one off from its home.
+// back by one position, so that no gap cuts a later one off from its home.
 func (s *slots) remove(i int) {
 	end := i + 1
 	for end < len(s.at) && s.at[end].rule != 0 && s.home(s.at[end].id.Lo) < end {
@@ -76,7 +76,7 @@ func (s *slots) remove(i int) {
 }
 
 // full says that there must be more room before the next insert: the homes are
-// filled to 85 %, or the last place is taken, so that no counter can be pushed on.
+// filled to 85 %, or the last position is taken, so that no counter can be pushed on.
 func (s *slots) full() bool {
 	return s.used >= capacityOf(s.homes) || s.at[len(s.at)-1].rule != 0
 }
@@ -94,13 +94,13 @@ func snug(used int) int { return wholeHomes((used*20 + 16) / 17) }
 // capacityOf returns how many counters so many homes have room for.
 func capacityOf(homes int) int { return homes * 17 / 20 }
 
-// wholeHomes rounds a number of homes up, so that they and the places behind them fill the pages that the
+// wholeHomes rounds a number of homes up, so that they and the positions behind them fill the pages that the
 // allocator gives.
 func wholeHomes(homes int) int {
 	return inPages((max(minHomes, homes)+tail)*int(slotSize))/int(slotSize) - tail
 }
 
-// from is the place of the first counter with such a Lo or a larger one.
+// from is the position of the first counter with such a Lo or a larger one.
 func (s *slots) from(lo uint64) int {
 	i := s.home(lo)
 	for i < len(s.at) && (s.at[i].rule == 0 || s.at[i].id.Lo < lo) {

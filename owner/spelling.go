@@ -13,7 +13,7 @@ import (
 func spellingLabel(name counter.Name) label { return label(name.Spelling()) << spellingShift }
 
 // respellFor keeps the spelling of a decided call, if that is greater than the counter's. Only a charge makes a key
-// readable, so that a look at a hidden counter or a refund does not reveal its key.
+// readable, so that a peek at a hidden counter or a refund does not reveal its key.
 func (t *Table) respellFor(p *partition, has label, c *Call, v *limit.Verdict) {
 	name := counter.Name(c.Counter)
 	switch has.spelling() {

@@ -10,20 +10,20 @@ import (
 )
 
 const (
-	// sweepRound is how long the sweep takes over all partitions, and so about
+	// sweepPeriod is how long the sweep takes over all partitions, and so about
 	// how long a counter that equals a fresh one may stay.
-	sweepRound = 20 * time.Second
+	sweepPeriod = 20 * time.Second
 	// A table of up to smallTable bytes is swept in smallSteps steps, because waking the process
 	// for each partition would cost more than the sweep. The steps fall on whole seconds, like other jobs.
 	smallTable = 4 << 20
 	smallSteps = 20
-	// rushPause is the least time between two rounds in a hurry, for which a
+	// rushPause is the least time between two sweeps in a hurry, for which a
 	// new counter that was refused asks.
 	rushPause = time.Second
 	// sweepSlots is how many counters the sweep looks at before it lets
 	// goroutines that wait for the partition's lock go first: a few microseconds.
 	sweepSlots = 512
-	// sweepBurst is after how many such looks at one partition the sweep leaves its
+	// sweepBurst is after how many such steps in one partition the sweep leaves its
 	// core to others for a while. Else it would keep the core until the system takes it
 	// away, and other threads would wait for milliseconds.
 	sweepBurst = 8
@@ -65,7 +65,7 @@ func (t *Table) nextSweep() (partitions int, interval time.Duration) {
 		steps = min(steps, smallSteps)
 	}
 	partitions = (len(t.partitions) + steps - 1) / steps
-	return partitions, sweepRound / time.Duration(steps)
+	return partitions, sweepPeriod / time.Duration(steps)
 }
 
 // rush sweeps every partition at once.
@@ -94,13 +94,13 @@ func (t *Table) Sweep(now int64, partitions int) (dropped int) {
 
 func (t *Table) sweep(p *partition, now int64) (dropped int) {
 	from, more := uint64(0), true
-	for looks := 1; more; looks++ {
+	for steps := 1; more; steps++ {
 		var n int
 		p.mu.Lock()
 		n, from, more = t.sweepStep(p, now, from)
 		p.mu.Unlock()
 		dropped += n
-		if more && looks%sweepBurst == 0 {
+		if more && steps%sweepBurst == 0 {
 			time.Sleep(sweepRest)
 		} else if more {
 			runtime.Gosched()
@@ -140,7 +140,7 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 			return dropped, lo, true
 		default:
 			last, budget = lo, budget-1
-			if t.dropIfFresh(p, place{seg, i}, now) {
+			if t.dropIfFresh(p, position{seg, i}, now) {
 				dropped++ // and the next counter may stand at i now
 			} else {
 				i++
@@ -151,8 +151,8 @@ func (t *Table) dropFresh(p *partition, seg *segment, now int64, from uint64, bu
 }
 
 // dropIfFresh drops the counter there if it equals a fresh one, and nothing of it is lent or held.
-// A window that has only just ended stays until the next round, and a calendar period until the next period ends.
-func (t *Table) dropIfFresh(p *partition, at place, now int64) bool {
+// A window that has only just ended stays until the next sweep, and a calendar period until the next period ends.
+func (t *Table) dropIfFresh(p *partition, at position, now int64) bool {
 	s := at.slot()
 	p.expireReports(now, s.id)
 	if p.loans != nil && t.current(p, s, now) != nil || p.isHeld(s.id) {
@@ -188,7 +188,7 @@ func (t *Table) keepsEnded(p *partition, s *slot, now int64) bool {
 }
 
 // drop removes the counter there.
-func (t *Table) drop(p *partition, at place) {
+func (t *Table) drop(p *partition, at position) {
 	s := at.slot()
 	t.dropMark(p, at)
 	t.forgetLines(p, s)

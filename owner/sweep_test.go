@@ -77,7 +77,7 @@ func TestRunSweepsWithinARound(t *testing.T) {
 			decide(t, tab, tab.now(), on(tab, "short"+key(i), short))
 			decide(t, tab, tab.now(), on(tab, "long"+key(i), long))
 		}
-		time.Sleep(sweepRound + 2*time.Second)
+		time.Sleep(sweepPeriod + 2*time.Second)
 		if s := tab.Stats(); s.Counters != 1000 || s.Dropped != 1000 {
 			t.Errorf("after a round: %+v", s)
 		}

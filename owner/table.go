@@ -14,17 +14,17 @@ type Config struct {
 	Memory     int64        // bytes for counters and holds; 0 means DefaultMemory
 	Now        func() int64 // Unix nanoseconds, for the sweep; nil means a clock of its own
 	// HoldRoom is how many bytes holds may take even if counters have filled Memory. They get a 32nd of Memory
-	// in any case, but in a small table that does not even cover one holder's records in every partition.
+	// in any case, but in a small table that does not even cover one requester's records in every partition.
 	HoldRoom int64
 	// RestoreMemory is how many bytes the table may use before it counts as overfull, if that is more than Memory.
 	RestoreMemory int64
-	// Place is where the counters lie. Calls that were hashed by an earlier seed make no counters,
+	// Seed is what names are hashed by. Calls that were hashed by an earlier seed make no counters,
 	// which nobody would find again. nil: the seed never changes.
-	Place *Place
+	Seed *SharedSeed
 	// NoCopies says that the counters never leave this table, so that refunds need no marks.
 	NoCopies bool
-	// QuotaShare is the share of a quota, in percent, that causes a [QuotaEvent]. 0 turns all such events off.
-	QuotaShare int
+	// QuotaPercent is the percentage of a quota that causes a [QuotaEvent]. 0 turns all such events off.
+	QuotaPercent int
 	// Refused, unless it is nil, is called whenever a new counter finds no room. It must not block or use the table.
 	Refused func()
 }
@@ -38,7 +38,7 @@ type Table struct {
 	partitions []partition
 	until      atomic.Int64 // no decision is made as of later
 
-	quotaShare int64
+	quotaPercent int64
 
 	_ [64]byte // keeps what changes often off their cache line
 
@@ -47,8 +47,8 @@ type Table struct {
 	memory    memory
 	layout    layout
 	now       func() int64
-	place     *Place // may be nil
-	onRefusal func() // may be nil
+	seed      *SharedSeed // may be nil
+	onRefusal func()      // may be nil
 
 	sweeping sync.Mutex // guards cursor
 	cursor   int        // the partition to sweep next
@@ -73,14 +73,14 @@ type Table struct {
 // NewTable makes a table in which every partition is in phase None.
 func NewTable(cfg Config) *Table {
 	t := &Table{
-		partitions: make([]partition, max(1, cfg.Partitions)),
-		quotaShare: int64(cfg.QuotaShare),
-		memory:     memory{max: cfg.Memory, holdRoom: cfg.HoldRoom, restoreMax: cfg.RestoreMemory},
-		now:        cfg.Now,
-		place:      cfg.Place,
-		onRefusal:  cfg.Refused,
-		layout:     layout{large: segmentCounters, maxText: nameMask},
-		pressed:    make(chan struct{}, 1),
+		partitions:   make([]partition, max(1, cfg.Partitions)),
+		quotaPercent: int64(cfg.QuotaPercent),
+		memory:       memory{max: cfg.Memory, holdRoom: cfg.HoldRoom, restoreMax: cfg.RestoreMemory},
+		now:          cfg.Now,
+		seed:         cfg.Seed,
+		onRefusal:    cfg.Refused,
+		layout:       layout{large: segmentCounters, maxText: nameMask},
+		pressed:      make(chan struct{}, 1),
 	}
 	if t.memory.max <= 0 {
 		t.memory.max = DefaultMemory
@@ -109,8 +109,8 @@ func (t *Table) DecideUntil(until int64) {
 	t.until.Store(until)
 }
 
-// Places reports whether the counter of that name is to have this ID.
-func (t *Table) Places(id ID, name []byte) bool { return t.place == nil || t.place.ID(name) == id }
+// IsCurrentID reports whether the counter of that name is to have this ID.
+func (t *Table) IsCurrentID(id ID, name []byte) bool { return t.seed == nil || t.seed.ID(name) == id }
 
 // Phase returns the partition's phase.
 func (t *Table) Phase(p int) Phase {
@@ -193,8 +193,8 @@ type Stats struct {
 	Marks int64 // counters that have had a refund or a reset
 
 	Holds     int64 // of counters that this node decides for
-	Struck    int64 // holds that were ended because their holder does not have them, ever
-	Abandoned int64 // holds that were ended because their holder is gone, ever
+	Struck    int64 // holds that were ended because their requester does not have them, ever
+	Abandoned int64 // holds that were ended because their requester is gone, ever
 }
 
 // Stats takes each partition's lock for a moment.

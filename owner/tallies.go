@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// tallyShare divides the table's memory: new tallies may use this part of it.
-	tallyShare = 16
+	// tallyDivisor divides the table's memory: new tallies may use this part of it.
+	tallyDivisor = 16
 
 	// A tally normally ends when its requests have been reported. These times apply if a report never comes.
 	// reserveFor is for a holder, and is short because a lost correction withholds a client's last units for that long.
@@ -63,7 +63,7 @@ func (t *Table) ForgetTally(partition int, id ID) {
 
 func (ts tallies) hasRoom() bool {
 	m := &ts.table.memory
-	return m.tallied.Load() < m.max/tallyShare && m.used.Load() < m.limit(withinMargin)
+	return m.tallied.Load() < m.max/tallyDivisor && m.used.Load() < m.limit(withinMargin)
 }
 
 // store replaces the tally of a counter that exists. It drops a tally that has no missing units.

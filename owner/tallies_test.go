@@ -22,7 +22,7 @@ func lookAt(table *Table, now int64, c *Call, step TallyStep, cost int64) bool {
 	look := *c
 	look.Mode, look.Look, look.Step, look.Cost = algorithm.Peek, true, step, cost
 	v, err := answer(table, now, &look)
-	return err == nil && CutTallyMark(&v) && v.Allowed
+	return err == nil && CutTallyFlag(&v) && v.Allowed
 }
 
 // An owner falls silent, its replica decides, and a node takes over while the reports arrive one by one. The client
@@ -187,7 +187,7 @@ func TestTalliesStayWithinTheirMemory(t *testing.T) {
 	for i := range 1000 {
 		lookAt(table, start, on(table, key(i), rule), TallyTake, 1)
 	}
-	if used := table.memory.tallied.Load(); used > memory/tallyShare+tallyBytes {
+	if used := table.memory.tallied.Load(); used > memory/tallyDivisor+tallyBytes {
 		t.Errorf("tallies take %d bytes", used)
 	}
 	if !lookAt(table, start, on(table, key(0), rule), TallyTake, 9) {
@@ -229,7 +229,7 @@ func TestALookIsNotDeniedByItsOwnHold(t *testing.T) {
 	table.MarkComplete(0)
 	c := on(table, "alice", mustRule(t, per(5, time.Hour, limit.SlidingWindowLog)))
 	c.Cost = 5
-	c.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Holder: 1, Serial: 1}
+	c.Hold = algorithm.HoldRef{Kind: algorithm.Guess, Requester: 1, Serial: 1}
 	if v, err := answer(table, start, c); err != nil || !v.Allowed {
 		t.Fatal(v, err)
 	}

@@ -6,8 +6,8 @@ package owner
 // Most resets have no such usage, for example when an application resets a limit at every login.
 // So tombstones have a small budget of their own. A counter stays in that budget until its mark expires.
 
-// tombstoneShare limits tombstones to 1/32 of the memory.
-const tombstoneShare = 32
+// tombstoneDivisor limits tombstones to 1/32 of the memory.
+const tombstoneDivisor = 32
 
 // tombstoneBytes returns the memory for a tombstone, including the room that its segment keeps for growth.
 func tombstoneBytes(name []byte) int64 { return markBytes + 2*(slotSize+int64(nameSize(name))) }
@@ -36,7 +36,7 @@ func (t *Table) keepAsTombstone(p *partition, s *slot) bool {
 
 func (t *Table) hasRoomForTombstone(name []byte) bool {
 	needed := t.marking.tombstoneBytes.Load() + tombstoneBytes(name)
-	return needed <= t.memory.max/tombstoneShare && !t.memory.tight()
+	return needed <= t.memory.max/tombstoneDivisor && !t.memory.tight()
 }
 
 // addTombstone counts a counter toward the budget for tombstones.
@@ -46,7 +46,7 @@ func (t *Table) addTombstone(p *partition, s *slot, name []byte) {
 }
 
 // releaseTombstone takes a counter out of the budget for tombstones, if it is a tombstone.
-func (t *Table) releaseTombstone(p *partition, at place) {
+func (t *Table) releaseTombstone(p *partition, at position) {
 	s := at.slot()
 	if s.rule&tombstone != 0 {
 		s.rule &^= tombstone

@@ -27,7 +27,7 @@ func TestTombstonesAreBounded(t *testing.T) {
 		holder := single{holding(Config{Partitions: 1, Memory: memory}), t, rule}
 		holder.resetAbsent(now, prefix)
 		full := holder.Stats()
-		if full.Marks == 0 || full.Bytes > memory/tombstoneShare || full.Refused > 0 {
+		if full.Marks == 0 || full.Bytes > memory/tombstoneDivisor || full.Refused > 0 {
 			t.Fatalf("after the flood: %+v", full)
 		}
 

@@ -48,7 +48,7 @@ func (p *partition) changeTotal(s *slot, total algorithm.Total) {
 }
 
 // sweepTotal drops a counter's total if it is no longer needed, and reports whether the counter still has one.
-func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
+func (t *Table) sweepTotal(p *partition, at position, now int64) (isKept bool) {
 	s := at.slot()
 	if !t.hasTotals(t.rules.at(s.rule.number())) {
 		p.setSpilledTotal(s.id, algorithm.Total{}) // from an earlier rule

@@ -48,7 +48,7 @@ func (b *billedCounter) take(cost int64) bool { return b.ask(algorithm.Charge{Co
 
 func (b *billedCounter) newHold() algorithm.HoldRef {
 	b.serial++
-	return algorithm.HoldRef{Holder: 1, Serial: b.serial, Kind: algorithm.Exact}
+	return algorithm.HoldRef{Requester: 1, Serial: b.serial, Kind: algorithm.Exact}
 }
 
 // A savedCopy is what a disk or a frozen node has.

@@ -45,10 +45,10 @@ var faults = []Fault{
 	}}},
 	{"ack", []Edit{{ // an acknowledgement that was lost is not asked for again
 		File: "owner/transfer/offer.go",
-		Old:  "case pt.phase == owner.Released && !c.unclaimed(pt):\n",
+		Old:  "case pt.phase == owner.Released && !c.lacksRecipient(pt):\n",
 		New: `case pt.phase == owner.Released:
 		return ""
-	case pt.phase == owner.Released && !c.unclaimed(pt):
+	case pt.phase == owner.Released && !c.lacksRecipient(pt):
 `,
 	}}},
 	{"time", []Edit{ // a state travels as a moment of its sender's clock
@@ -106,7 +106,7 @@ func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 			continue
 		}
 		s.next = s.slots.at[i].id.Lo + 1
-		t.drop(p, place{s, i})
+		t.drop(p, position{s, i})
 		t.layout.compact(p, s)
 		if t.layout.makeRoom(p, id, name, log, withinBound) {
 			return true
@@ -163,8 +163,8 @@ func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 	}}},
 	{"young", []Edit{{ // the pods of a new release keep each other's replicas
 		File: "ring/cohort.go",
-		Old:  "cohort := cohortOf(id)\n",
-		New:  "cohort := 0 * cohortOf(id)\n",
+		Old:  "cohorts := byNode(r.nodes, cohortOf)\n",
+		New:  "cohorts := byNode(r.nodes, func(membership.NodeID) int { return 0 })\n",
 	}}},
 	{"ring", []Edit{{ // no fault, but another program: a cluster must not take it in
 		File: "ring/params.go",

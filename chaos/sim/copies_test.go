@@ -139,7 +139,7 @@ func isStep(from *node, m transfer.Message) bool {
 	case *transfer.Replicate:
 		return len(m.Batches) == 0 || !from.core.Partition(m.Batches[0].Partition).Seeded
 	case *transfer.ReplicateReply:
-		return len(m.Receipts) == 0 || from.w.standby(m.Receipts[0].Partition) != from
+		return len(m.Confirmations) == 0 || from.w.standby(m.Confirmations[0].Partition) != from
 	}
 	return true
 }

@@ -190,7 +190,7 @@ func (h *holder) carry(from, to *node, deliver func()) {
 // sortHolds undoes the order of maps, so that a seed replays.
 func sortHolds(all []owner.Hold) {
 	slices.SortStableFunc(all, func(a, b owner.Hold) int {
-		return cmp.Or(cmp.Compare(a.Holder, b.Holder), cmp.Compare(a.Serial, b.Serial))
+		return cmp.Or(cmp.Compare(a.Requester, b.Requester), cmp.Compare(a.Serial, b.Serial))
 	})
 }
 

@@ -35,7 +35,7 @@ func (o *holding) watch() {
 		for _, k := range o.counters {
 			if k.slots() && n.decides(k.partition) {
 				for _, h := range n.table.HoldsOf(k.partition, n.clock(), k.id) {
-					o.taken(n, o.requests[holdID{h.Holder, h.Serial}])
+					o.taken(n, o.requests[holdID{h.Requester, h.Serial}])
 				}
 			}
 		}

@@ -124,7 +124,7 @@ func (n *node) serveReport(c *check) {
 		w.wrong("%s does not decide for %s: %v", n.id, m.name, err)
 	}
 	added := m.usedAt(n) - before
-	w.note("%d %s: report %d.%d adds %d to %s\n", w.now, n.id, call.Hold.Holder, call.Hold.Serial, added, m.name)
+	w.note("%d %s: report %d.%d adds %d to %s\n", w.now, n.id, call.Hold.Requester, call.Hold.Serial, added, m.name)
 	m.chargeHistory(w.now, added)
 	w.metering.judgeReport(m, n, e.reporter, &e.call, e.sentAt, added)
 	n.replyWhenReplicated(c, call.Cost, n.errandReply(c, limit.Verdict{Allowed: true}))

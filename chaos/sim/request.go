@@ -159,7 +159,7 @@ func (n *node) serve(c *check) {
 	}
 	v.Rule = call.Rule.Public() // as the router does
 	if w.trace != nil {
-		w.trace("%d %s: %s %d.%d, mode %d, cost %d: %v, %d in use\n", w.now, n.id, c.key.name, call.Hold.Holder, call.Hold.Serial, call.Mode, call.Cost, v.Allowed, v.InUse)
+		w.trace("%d %s: %s %d.%d, mode %d, cost %d: %v, %d in use\n", w.now, n.id, c.key.name, call.Hold.Requester, call.Hold.Serial, call.Mode, call.Cost, v.Allowed, v.InUse)
 	}
 	reply := n.errandReply(c, v)
 	if call.Mode != algorithm.Settle || call.Cost == 0 || e.request.counter.slots() {

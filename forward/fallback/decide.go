@@ -35,7 +35,7 @@ func (d *Decider) decide(now int64, f *failure, denied bool) {
 	default:
 		f.verdict = d.local(now, f, &c)
 	}
-	if c.Kind() == owner.KindResume { // it runs in any case, and its holder has to know
+	if c.Kind() == owner.KindResume { // it runs in any case, and its requester has to know
 		f.verdict.Allowed = true
 		f.verdict.Reason = limit.NoReason
 		f.verdict.RetryAfter = 0

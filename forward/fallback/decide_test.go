@@ -177,7 +177,7 @@ func TestARunningRequestIsAllowed(t *testing.T) {
 		r := newRig(t, asGateway)
 		c := r.take("alice", withFailure(daily(t, 3), policy), 1)
 		r.NoteDenied(r.now, r.now, &c, &limit.Verdict{Limit: 3, RetryAfter: time.Hour})
-		c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Resumed}
+		c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Resumed}
 		v := r.fail(c)
 		expect(t, "the verdict", limit.Verdict{Allowed: v.Allowed, Reason: v.Reason, RetryAfter: v.RetryAfter}, limit.Verdict{Allowed: true})
 		c.Mode = algorithm.Peek

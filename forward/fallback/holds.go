@@ -19,7 +19,7 @@ type talliedHolds struct {
 	count atomic.Int64 // lets a Settle skip the lock
 }
 
-type holdKey struct{ holder, serial uint64 }
+type holdKey struct{ requester, serial uint64 }
 
 type talliedHold struct {
 	look    owner.Call
@@ -44,7 +44,7 @@ func (t *talliedHolds) add(ref algorithm.HoldRef, q *Inquiry, inShare bool) {
 	if t.byKey == nil {
 		t.byKey = map[holdKey]talliedHold{}
 	}
-	t.byKey[holdKey{ref.Holder, ref.Serial}] = held
+	t.byKey[holdKey{ref.Requester, ref.Serial}] = held
 	t.count.Store(int64(len(t.byKey)))
 }
 
@@ -52,7 +52,7 @@ func (t *talliedHolds) remove(ref algorithm.HoldRef) (held talliedHold, found bo
 	if t.count.Load() == 0 {
 		return talliedHold{}, false
 	}
-	key := holdKey{ref.Holder, ref.Serial}
+	key := holdKey{ref.Requester, ref.Serial}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	held, found = t.byKey[key]

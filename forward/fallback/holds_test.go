@@ -12,7 +12,7 @@ import (
 // hold returns a call that holds 4 of Alice's 30 units.
 func (r *rig) hold(serial uint64) owner.Call {
 	c := r.take("alice", daily(r.t, 30), 4)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: serial, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: serial, Kind: algorithm.Exact}
 	return c
 }
 

@@ -188,13 +188,13 @@ func (p *Probe) Answer(v *limit.Verdict, err error) {
 	}
 	q := p.inquiry
 	q.answerers = append(q.answerers, p.Node)
-	if owner.CutCountedMark(v) {
+	if owner.CutCountedFlag(v) {
 		q.counted = true
 		q.opinion.Add(v, false)
 		return
 	}
 	p.allowed = v.Allowed
-	byTally := owner.CutTallyMark(v)
+	byTally := owner.CutTallyFlag(v)
 	q.opinion.Add(v, byTally && p.step == q.look.Step && !q.look.Rule.IsBlock())
 	switch {
 	case v.Allowed:

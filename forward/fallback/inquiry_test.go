@@ -207,7 +207,7 @@ func TestSettlingAHold(t *testing.T) {
 	rule := daily(t, 30)
 	held := func(r *rig) owner.Call {
 		c := r.take("alice", rule, 4)
-		c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+		c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 		return c
 	}
 	settle := func(r *rig, cost int64) {

@@ -36,7 +36,7 @@ func TestDenialByAForgottenShareHoldsOnlyForThatShare(t *testing.T) {
 	c := r.take("alice", rule, 1)
 	expect(t, "the wait", r.fail(c).RetryAfter, time.Second)
 	expect(t, "the whole limit is used up", r.RemembersDenial(r.now, &c, new(limit.Verdict)), false)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Resumed}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Resumed}
 	expect(t, "held by a running request", r.fail(c).Held, 1)
 	r.sharers = 2
 	expect(t, "a larger share, beside the hold", r.allowed("alice", rule), 2)
@@ -78,7 +78,7 @@ func TestAHoldBeyondTheCapacityLeavesTheShare(t *testing.T) {
 	rule := daily(t, 9)
 	r.fail(r.take("bob", rule, 1))
 	c := r.take("alice", rule, 3)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	expect(t, "allowed", r.fail(c).Allowed, false)
 	r.pass(time.Second)
 	expect(t, "the whole share", r.fail(r.take("alice", rule, 3)).Allowed, true)
@@ -110,7 +110,7 @@ func TestAShareUndoesACallOnlyInItsOwnWindow(t *testing.T) {
 func TestAResetLeavesRunningRequestsInTheShare(t *testing.T) {
 	r := newRig(t, asGateway)
 	c := r.take("alice", ruleOf(t, limit.Spec{Algorithm: limit.Concurrency, Limit: 3}), 1)
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}
 	expect(t, "the first request", r.fail(c).Allowed, true)
 	r.Reset(r.now, 0, c.ID)
 	c.Hold.Serial++

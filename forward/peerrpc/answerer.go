@@ -265,7 +265,7 @@ func (d *frameDecider) add(r *record, claim *owner.Claim) error {
 	if err != nil {
 		return err
 	}
-	id := d.cfg.Place.ID(r.name)
+	id := d.cfg.Seed.ID(r.name)
 	d.calls = append(d.calls, owner.Call{}) // in place: a literal would be made elsewhere and copied
 	c := &d.calls[len(d.calls)-1]
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow

@@ -452,7 +452,7 @@ func (deaf) RingMismatch()           {}
 // are the first one's and the last is the other's.
 func benchRouter(b *testing.B, peers []forward.Peer) (r *forward.Router, names [][]byte) {
 	r = forward.NewRouter(forward.Config{
-		Self: "caller", Local: tableLocal{holding(testPartitions)}, Known: holding(testPartitions), Fallback: holding(1), Place: owner.NewPlace(1),
+		Self: "caller", Local: tableLocal{holding(testPartitions)}, Known: holding(testPartitions), Fallback: holding(1), Seed: owner.NewSharedSeed(1),
 		Now: wall, Deadline: 5 * time.Second, Observer: deaf{}, Logger: silent(),
 	})
 	b.Cleanup(func() { r.End(context.Background()) })

@@ -23,10 +23,10 @@ import (
 // conn is the connection to one run of one node, and its streams: one of checks, and those of
 // transfer messages. They are made anew whenever they break.
 type conn struct {
-	cfg    *PoolConfig
-	peer   membership.Member
-	calls  *batch.Batcher
-	keeper *dataconn.Keeper
+	cfg      *PoolConfig
+	peer     membership.Member
+	calls    *batch.Batcher
+	redialer *dataconn.Redialer
 
 	greeted  atomic.Bool                     // the node has accepted a stream, and speaks a version that this node works with
 	client   atomic.Pointer[grpc.ClientConn] // of the latest attempt, for calls beside the streams
@@ -56,7 +56,7 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		cfg: cfg, peer: peer, turn: turn,
 		calls:    batch.New(batchConfig(cfg.Now)),
 		transfer: transferrpc.NewSender(log),
-		keeper:   dataconn.NewKeeper("a peer", firstPause, log),
+		redialer: dataconn.NewRedialer("a peer", firstPause, log),
 		stands:   make(chan struct{}),
 		tried:    make(chan struct{}),
 		ran:      make(chan struct{}),
@@ -65,8 +65,8 @@ func connect(peer membership.Member, cfg *PoolConfig, turn *turn) *conn {
 		turn.end()
 		close(c.tried)
 	})
-	c.keeper.Spread = true
-	c.keeper.Expected = func() bool { return cfg.HasLeft(peer) }
+	c.redialer.Spread = true
+	c.redialer.Expected = func() bool { return cfg.HasLeft(peer) }
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
 	c.wg.Go(func() { defer close(c.ran); c.run(ctx) })
@@ -122,7 +122,7 @@ func (c *conn) leadsTo(m membership.Member) bool {
 func (c *conn) run(ctx context.Context) {
 	c.turn.wait(ctx)
 	defer c.fail(ctx, batch.Down)
-	c.keeper.Run(ctx, c.attempt, func(atOnce bool, err error) (again bool) {
+	c.redialer.Run(ctx, c.attempt, func(atOnce bool, err error) (again bool) {
 		c.countRefusals(err)
 		switch {
 		case c.calls.Retired():
@@ -220,7 +220,7 @@ func (c *conn) open(ctx context.Context, cc *grpc.ClientConn) (*dataconn.Stream,
 	}
 	c.greeted.Store(true)
 	if s.Without != nil {
-		c.keeper.Log.Info("sending checks to a peer over gRPC, which uses more CPU", "error", s.Without)
+		c.redialer.Log.Info("sending checks to a peer over gRPC, which uses more CPU", "error", s.Without)
 	}
 	return s, nil
 }
@@ -257,7 +257,7 @@ func (c *conn) serve(opened *dataconn.Stream) error {
 	c.endTurn()
 	c.stood.Do(func() { close(c.stands) })
 	return s.serve(c.calls, func() {
-		c.keeper.Heard()
+		c.redialer.Heard()
 		if batch.HaveSeveralCallers(s.replies) {
 			runtime.Gosched()
 		}

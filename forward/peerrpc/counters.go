@@ -35,10 +35,10 @@ func (s *Server) Counters(ctx context.Context, in *peerpb.CountersRequest) (*pee
 	return transferrpc.EncodePage(&page)
 }
 
-// Counters asks a member for a page of a partition's counters, as they lie under the seed of known.Place.
+// Counters asks a member for a page of a partition's counters, as they lie under known.Seed.
 // If the member does not decide for the partition, the error is a *transfer.NotMine.
 func (p *Pool) Counters(ctx context.Context, m membership.Member, known *transferrpc.Counters, partition int, from owner.Cursor) (owner.Page, error) {
-	in := &peerpb.CountersRequest{Seed: uint64(known.Place.Seed()), Partition: uint32(partition), From: uint64(from)} //nolint:gosec // a ring has at most 65,536 partitions
+	in := &peerpb.CountersRequest{Seed: uint64(known.Seed.Load()), Partition: uint32(partition), From: uint64(from)} //nolint:gosec // a ring has at most 65,536 partitions
 	var out *peerpb.CountersResponse
 	err := p.shared(ctx, m, func(ctx context.Context, cc *grpc.ClientConn) (err error) {
 		out, err = peerpb.NewPeerClient(cc).Counters(ctx, in, grpc.MaxCallRecvMsgSize(transferrpc.MaxMessage))

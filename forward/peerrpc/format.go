@@ -87,7 +87,7 @@ func (r *record) maxSize() int {
 	return size
 }
 
-// holdBytes is the kind, the holder and the serial.
+// holdBytes is the kind, the requester and the serial.
 const holdBytes = 1 + 8 + 8
 
 func appendRecord(b []byte, r *record) []byte {
@@ -123,7 +123,7 @@ func appendRecord(b []byte, r *record) []byte {
 		b = binary.AppendUvarint(b, uint64(r.window))
 	}
 	if r.hold.Kind != algorithm.NoHold {
-		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Holder)
+		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Requester)
 		b = binary.LittleEndian.AppendUint64(b, r.hold.Serial)
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.name)))
@@ -173,7 +173,7 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 		if len(b) < holdBytes || b[0] == 0 {
 			return nil, errBadFrame
 		}
-		r.hold = algorithm.HoldRef{Kind: algorithm.HoldKind(b[0]), Holder: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
+		r.hold = algorithm.HoldRef{Kind: algorithm.HoldKind(b[0]), Requester: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
 		b = b[holdBytes:]
 	}
 	if r.name, b, err = cutBytes(b, maxName); err != nil {

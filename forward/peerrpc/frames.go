@@ -118,7 +118,7 @@ func readFrame(b []byte, f *peerpb.Frame) error {
 	return nil
 }
 
-// varintOf is the place of a field that is a number; nil when there is no such field.
+// varintOf is the address of a field that is a number; nil when there is no such field.
 func varintOf(f *peerpb.Frame, n protowire.Number) *uint64 {
 	switch n {
 	case frameID:

@@ -125,7 +125,7 @@ func hinting(t table, hint func(int) (membership.NodeID, uint64)) Decider {
 // serverConfig is one that needs only a table.
 func serverConfig(id membership.NodeID, t table) ServerConfig {
 	return ServerConfig{
-		Self: id, Admits: admits("secret"), Partitions: testPartitions, Place: owner.NewPlace(1), Partition: partitionOf,
+		Self: id, Admits: admits("secret"), Partitions: testPartitions, Seed: owner.NewSharedSeed(1), Partition: partitionOf,
 		Decider: hinting(t, func(int) (membership.NodeID, uint64) { return "other", 7 }),
 		Receive: func(membership.NodeID, membership.BootID, transfer.Message) {},
 		Now:     wall,

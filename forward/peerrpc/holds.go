@@ -17,7 +17,7 @@ import (
 
 // Holds is a node's side of holds.
 type Holds interface {
-	// Reported takes a holder's report, and returns the partitions whose lists it is to send.
+	// Reported takes a requester's report, and returns the partitions whose lists it is to send.
 	Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int)
 	// Holding says which nodes hold some of a counter that this node decides for.
 	Holding(counter []byte) []hold.Share

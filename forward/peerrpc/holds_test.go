@@ -45,7 +45,7 @@ func TestAReportKeepsItsRulesAtEveryLevel(t *testing.T) {
 			time.Sleep(time.Second) // until the connection is up
 
 			name := []byte("alice")
-			id := cfg.Place.ID(name)
+			id := cfg.Seed.ID(name)
 			list := owner.HoldList{Partition: partitionOf(id.Hi), Holds: []owner.Hold{{ID: id, Name: name, Rule: rule, Units: 1}}}
 			if _, err := pool.Reconcile(t.Context(), "owner", &hold.Report{Lists: []owner.HoldList{list}}); err != nil {
 				t.Fatal(err)

@@ -23,7 +23,7 @@ func TestWireFormatOfEachKindOfCall(t *testing.T) {
 	charge := func(mode algorithm.Mode, cost int64, age time.Duration, held algorithm.HoldKind) algorithm.Charge {
 		c := algorithm.Charge{Counter: []byte("bob"), Rule: rule, Mode: mode, Cost: cost, Age: age}
 		if held != algorithm.NoHold {
-			c.Hold = algorithm.HoldRef{Holder: 7, Serial: 9, Kind: held}
+			c.Hold = algorithm.HoldRef{Requester: 7, Serial: 9, Kind: held}
 		}
 		return c
 	}

@@ -92,7 +92,7 @@ func closedInTime(ctx context.Context, c <-chan struct{}) bool {
 
 // lend answers a request from this node's table, or names the old holder that has to answer it.
 func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}, holder membership.NodeID) {
-	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: algorithm.Charge{Counter: r.Counter}}
+	c := owner.Call{ID: s.cfg.Seed.ID(r.Counter), Charge: algorithm.Charge{Counter: r.Counter}}
 	if r.Region {
 		c.Rule = s.cfg.Part(r.Counter, r.Rule)
 	} else if rule := s.cfg.Decider.Rule(r.Rule); rule != nil && rule.LeaseTick() > 0 {

@@ -27,7 +27,7 @@ func (slowLender) Lend(_ int64, c *owner.Call, r *borrow.Request) (borrow.Reply,
 func TestASlowStandbyCostsOneReply(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := &Server{cfg: ServerConfig{
-			Lender: slowLender{}, Place: owner.NewPlace(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
+			Lender: slowLender{}, Seed: owner.NewSharedSeed(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
 			Part: func([]byte, algorithm.RuleID) *algorithm.Rule { return new(algorithm.Rule) },
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -52,7 +52,7 @@ func (joiningLender) Lend(_ int64, c *owner.Call, r *borrow.Request) (borrow.Rep
 func TestOldHoldersLendDuringAJoin(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		s := &Server{cfg: ServerConfig{
-			Lender: joiningLender{}, Place: owner.NewPlace(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
+			Lender: joiningLender{}, Seed: owner.NewSharedSeed(1), Partition: func(uint64) int { return 0 }, Now: func() int64 { return 0 },
 			Part: func([]byte, algorithm.RuleID) *algorithm.Rule { return new(algorithm.Rule) },
 		}}
 		s.cfg.Borrow = func(ctx context.Context, from membership.NodeID, requests []borrow.Request) (replies []*borrow.Reply, _ error) {

@@ -194,7 +194,7 @@ func (p *Pool) peer(m membership.Member) forward.Peer {
 		return closed{}
 	}
 	if c := p.conns[m.ID]; c != nil && c.leadsTo(m) {
-		c.keeper.Hurry()
+		c.redialer.Hurry()
 	}
 	return p.to(m)
 }

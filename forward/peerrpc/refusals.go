@@ -27,13 +27,13 @@ func (r *refusals) tell(ctx context.Context, err error) {
 	if p, ok := peer.FromContext(ctx); ok {
 		from = p.Addr
 	}
-	r.line(single(md, fromKey), from, err)
+	r.warn(single(md, fromKey), from, err)
 }
 
 // tellOfTLS is for a connection that TLS has refused: its caller has not said who it is.
-func (r *refusals) tellOfTLS(from net.Addr, err error) { r.line("", from, err) }
+func (r *refusals) tellOfTLS(from net.Addr, err error) { r.warn("", from, err) }
 
-func (r *refusals) line(name string, from net.Addr, err error) {
+func (r *refusals) warn(name string, from net.Addr, err error) {
 	host, why := hostOf(from), err.Error()
 	name, why = name[:min(len(name), maxLogged)], why[:min(len(why), maxLogged)]
 	if r.logged.IsNew(name+host+why, time.Now()) {

@@ -59,7 +59,7 @@ func newGateway(t *testing.T, n *network, id membership.NodeID) *gateway {
 	g := &gateway{id: id, net: n, pool: newPool(t, n.dial),
 		table: owner.NewTable(owner.Config{Partitions: testPartitions, Now: wall})}
 	g.Router = forward.NewRouter(forward.Config{
-		Self: id, Local: tableLocal{g.table}, Known: g.table, Fallback: holding(1), Place: owner.NewPlace(1), Now: wall, Observer: g, Logger: silent(),
+		Self: id, Local: tableLocal{g.table}, Known: g.table, Fallback: holding(1), Seed: owner.NewSharedSeed(1), Now: wall, Observer: g, Logger: silent(),
 	})
 	g.serve(t)
 	return g

@@ -82,16 +82,16 @@ type ServerConfig struct {
 	// Reach connects to a peer's own port, as Pool.Connect does. Nil: peers are told that they are
 	// reached.
 	Reach func(ctx context.Context, from membership.NodeID, boot membership.BootID) error
-	// Report says how this node is. Nil: it does not.
+	// Report returns this node's status report. Nil: it does not.
 	Report func() ([]byte, error)
 	// MergeHistory takes the history that a member sends with [Pool.ExchangeHistory]. Nil: it is ignored.
 	MergeHistory func(history []byte) error
 	// TLS is required of every caller. Only tests leave it nil.
 	TLS *tls.Config
-	// Partitions, Place and Partition say where a counter belongs. A peer's word
+	// Partitions, Seed and Partition say where a counter belongs. A peer's word
 	// is not taken for it.
 	Partitions int
-	Place      *owner.Place
+	Seed       *owner.SharedSeed
 	Partition  func(hash uint64) int
 	Now        func() int64
 	Logger     *slog.Logger
@@ -214,7 +214,7 @@ func (s *Server) Transfer(stream grpc.BidiStreamingServer[peerpb.TransferMessage
 }
 
 func (s *Server) counters() *transferrpc.Counters {
-	return &transferrpc.Counters{Partitions: s.cfg.Partitions, Place: s.cfg.Place, Partition: s.cfg.Partition, Rule: s.cfg.Decider.Rule}
+	return &transferrpc.Counters{Partitions: s.cfg.Partitions, Seed: s.cfg.Seed, Partition: s.cfg.Partition, Rule: s.cfg.Decider.Rule}
 }
 
 // admit refuses strangers.

@@ -138,7 +138,7 @@ func (b *bucket) take(s *State, v *limit.Verdict, now, cost int64) {
 }
 
 func (b *bucket) peek(s State, now, cost int64) limit.Verdict {
-	v := b.look(s, now)
+	v := b.inspect(s, now)
 	d, _ := b.deficit(&s, now)
 	wait := b.excess(b.plus(d, b.refillTime(cost)))
 	switch {
@@ -152,7 +152,7 @@ func (b *bucket) peek(s State, now, cost int64) limit.Verdict {
 	return v
 }
 
-func (b *bucket) look(s State, now int64) limit.Verdict {
+func (b *bucket) inspect(s State, now int64) limit.Verdict {
 	d, _ := b.deficit(&s, now)
 	return limit.Verdict{Limit: b.capacity, Remaining: b.remaining(d), ResetAfter: d.roundUp()}
 }

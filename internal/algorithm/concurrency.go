@@ -14,7 +14,7 @@ const MaxConcurrency = 100_000
 // requests hold beside it.
 type concurrency struct{ limit int64 }
 
-func (k concurrency) look(State, int64) limit.Verdict {
+func (k concurrency) inspect(State, int64) limit.Verdict {
 	return limit.Verdict{Limit: k.limit, Remaining: k.limit}
 }
 

@@ -126,7 +126,7 @@ func (f *fixedWindow) take(s *State, v *limit.Verdict, now, cost int64) {
 }
 
 func (f *fixedWindow) peek(s State, now, cost int64) limit.Verdict {
-	v := f.look(s, now)
+	v := f.inspect(s, now)
 	if cost > v.Remaining {
 		v.RetryAfter = v.ResetAfter
 		return v
@@ -135,7 +135,7 @@ func (f *fixedWindow) peek(s State, now, cost int64) limit.Verdict {
 	return v
 }
 
-func (f *fixedWindow) look(s State, now int64) limit.Verdict {
+func (f *fixedWindow) inspect(s State, now int64) limit.Verdict {
 	now = f.advance(&s, now)
 	v := limit.Verdict{Limit: f.limit, Remaining: max(0, f.limit-s.C)}
 	if s.C > 0 {

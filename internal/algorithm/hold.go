@@ -14,9 +14,9 @@ const (
 
 // HoldRef identifies a hold on one counter.
 type HoldRef struct {
-	Holder uint64 // a random id of the node process that has the hold
-	Serial uint64 // unique within that process
-	Kind   HoldKind
+	Requester uint64 // a random id of the node process that has the hold
+	Serial    uint64 // unique within that process
+	Kind      HoldKind
 }
 
 // Least returns the minimum number of units that must remain for the charge to be allowed. An estimate

@@ -14,9 +14,9 @@ import (
 // Bounds on how much of one counter is leased. While leased units are unspent, other nodes may deny
 // requests that those units would have covered.
 const (
-	MinLease       = 8  // a smaller lease is not worth a message
-	capacityShares = 50 // all leases together have at most this part of the capacity
-	roomShares     = 8  // and of what is left
+	MinLease        = 8  // a smaller lease is not worth a message
+	capacityDivisor = 50 // all leases together have at most this part of the capacity
+	roomDivisor     = 8  // and of what is left
 )
 
 // LeaseTicks is how many ticks a lease lasts, unless it is renewed.
@@ -81,7 +81,7 @@ func (r *Rule) compileLeaseTick() time.Duration {
 	if r.compiled().capacity == limit.MaxLimit { // it stands for no limit, and a part of that would be held against the real one
 		return 0
 	}
-	if cycle < shortestCycle || r.compiled().capacity/capacityShares < MinLease {
+	if cycle < shortestCycle || r.compiled().capacity/capacityDivisor < MinLease {
 		return 0
 	}
 	return min(longestTick, cycle/ticksPerCycle)
@@ -90,7 +90,7 @@ func (r *Rule) compileLeaseTick() time.Duration {
 // Lendable returns how many units all leases on a counter may have in total, given the counter's
 // remaining units.
 func (r *Rule) Lendable(remaining int64) int64 {
-	return min(remaining/roomShares, r.compiled().capacity/capacityShares)
+	return min(remaining/roomDivisor, r.compiled().capacity/capacityDivisor)
 }
 
 // BesideLent adjusts v, the verdict of a Peek of cost, for a counter that has leased out held units.
@@ -116,7 +116,7 @@ func (r *Rule) BesideLent(v *limit.Verdict, now, cost, held int64) {
 // a state that also counts them; in that case no quota remains. Like [Rule.Apply], Settle modifies s
 // in place.
 func (r *Rule) Settle(s *State, now, units int64) {
-	if units = min(units, r.compiled().strategy.look(*s, now).Remaining); units > 0 {
+	if units = min(units, r.compiled().strategy.inspect(*s, now).Remaining); units > 0 {
 		var v limit.Verdict
 		r.take(s, &v, now, units)
 	}

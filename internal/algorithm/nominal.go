@@ -20,9 +20,9 @@ func (r *Rule) WithoutNominal() *Rule {
 	return r
 }
 
-// autoDurabilityMark is the nominal burst of a rule that only counts, and whose [limit.DurabilityAuto] applies to its nominal
-// limit. Such a rule has [limit.DurabilitySync] in its Spec. That is the form in which nodes send it.
-const autoDurabilityMark = 1
+// autoDurabilityFlag is the nominal burst of a rule that only counts, and whose [limit.DurabilityAuto] applies to its
+// nominal limit. Such a rule has [limit.DurabilitySync] in its Spec. That is the form in which nodes send it.
+const autoDurabilityFlag = 1
 
 // OnlyCounts reports whether the caller compares the count with the nominal limit, because Limit is never reached.
 func OnlyCounts(s limit.Spec) bool {
@@ -36,14 +36,14 @@ func (r *Rule) CountingToward(maxUnits int64) *Rule {
 	spec.Nominal = limit.Nominal{Valid: true, Limit: maxUnits}
 	if spec.Durability == limit.DurabilityAuto {
 		spec.Durability = limit.DurabilitySync
-		spec.Nominal.Burst = autoDurabilityMark
+		spec.Nominal.Burst = autoDurabilityFlag
 	}
 	return r.withSpec(spec)
 }
 
 // ProtectsNominal reports whether [limit.DurabilityAuto] applies to the nominal limit, in place of the Spec's own Durability.
 func ProtectsNominal(s limit.Spec) bool {
-	return OnlyCounts(s) && s.Nominal.Burst == autoDurabilityMark
+	return OnlyCounts(s) && s.Nominal.Burst == autoDurabilityFlag
 }
 
 // protectedSpec returns the Spec whose numbers decide how much a crash may lose.

@@ -28,7 +28,7 @@ func (r *Rule) Used(from *Rule, s State, now int64) int64 {
 }
 
 // WithOverdraft returns a rule under which a region's counter can record as much as a counter of the whole limit
-// can. Most shares can do that already, and return r. A share of zero records nothing, and a share of a bucket
+// can. Most parts can do that already, and return r. A part of zero records nothing, and a part of a bucket
 // records only twice its own capacity.
 func (r *Rule) WithOverdraft() *Rule {
 	_, isBucket := r.compiled().strategy.(*bucket)
@@ -36,7 +36,7 @@ func (r *Rule) WithOverdraft() *Rule {
 		return r
 	}
 	spec := r.Spec
-	spec.Elsewhere.Capacity = 0 // the share's rate, with the whole capacity
+	spec.Elsewhere.Capacity = 0 // the part's rate, with the whole capacity
 	if r.compiled().capacity == 0 || ownPart(spec).Limit == 0 {
 		spec.Elsewhere = limit.Part{}
 	}

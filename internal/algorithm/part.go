@@ -2,9 +2,9 @@ package algorithm
 
 import "github.com/ringlimit/ringlimit/limit"
 
-// PartOf returns the share of a region that has the given weight out of total. The argument before is
-// the combined weight of the regions that precede it. Both ends of a share are rounded down, so the
-// shares add up to exactly the rule's limit.
+// PartOf returns the part of a region that has the given weight out of total. The argument before is
+// the combined weight of the regions that precede it. Both ends of a part are rounded down, so the
+// parts add up to exactly the rule's limit.
 func (r *Rule) PartOf(before, weight, total int64) limit.Part {
 	capacity := capacityOf(r.Spec)
 	if capacity == 0 {
@@ -22,7 +22,7 @@ func scaled(n, part, whole int64) int64 {
 	return int64(q)
 }
 
-// WithPart returns the rule that a region enforces if own is its share of the global rule r.
+// WithPart returns the rule that a region enforces if own is its part of the global rule r.
 func (r *Rule) WithPart(own limit.Part) *Rule {
 	spec := r.Spec
 	spec.Elsewhere = limit.Part{Limit: r.Limit - own.Limit, Capacity: capacityOf(spec) - own.Capacity}
@@ -43,11 +43,11 @@ func (r *Rule) Whole() *Rule {
 // WholeID returns the ID of the undivided rule. Regions use it to refer to the rule.
 func (r *Rule) WholeID() RuleID { return r.compiled().wholeID }
 
-// IsPart reports whether other regions have a share of the rule.
+// IsPart reports whether other regions have a part of the rule.
 func (r *Rule) IsPart() bool { return r.compiled().id != r.compiled().wholeID }
 
 // LargestCost returns the largest cost that a global rule can allow in this region: the region's own
-// share, plus the half of their shares that other regions lend.
+// part, plus the half of their parts that other regions lend.
 func (r *Rule) LargestCost() int64 { return r.compiled().capacity + (r.Elsewhere.Capacity+1)/2 }
 
 // ownPart returns the plain Spec that counts what other regions do not have.

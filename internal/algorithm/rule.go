@@ -53,8 +53,8 @@ type strategy interface {
 	// peek reports how take would decide; every algorithm has that method too. What remains
 	// does not include the cost.
 	peek(s State, now, cost int64) limit.Verdict
-	// look reports what remains, for any cost.
-	look(s State, now int64) limit.Verdict
+	// inspect reports what remains, for any cost.
+	inspect(s State, now int64) limit.Verdict
 	// refund gives back what was taken age ago, if it is still used.
 	refund(s State, now, cost, age int64) State
 	// freshAt returns when the state will be equal to a fresh one.
@@ -236,7 +236,7 @@ func (r *Rule) Apply(c *Charge, s *State, v *limit.Verdict, now int64) {
 	case c.Mode == Refund:
 		r.refund(c, s, v, now)
 	case !fits:
-		*v = r.compiled().strategy.look(*s, now)
+		*v = r.compiled().strategy.inspect(*s, now)
 		v.Reason = limit.CostExceedsLimit
 	case c.Mode == Peek:
 		*v = r.compiled().strategy.peek(*s, now, c.Cost)
@@ -269,7 +269,7 @@ func (r *Rule) refund(c *Charge, s *State, v *limit.Verdict, now int64) {
 	if c.Cost > 0 {
 		*s = r.compiled().strategy.refund(*s, now, c.Cost, max(0, int64(c.Age)))
 	}
-	*v = r.compiled().strategy.look(*s, now)
+	*v = r.compiled().strategy.inspect(*s, now)
 	v.Allowed = true
 }
 
@@ -304,7 +304,7 @@ func (r *Rule) ApplyCarried(from *Rule, c *Charge, s *State, v *limit.Verdict, n
 	}
 	if c.Mode == Refund {
 		from.Apply(c, s, v, now)
-		*v = r.compiled().strategy.look(r.Carry(from, *s, now), now)
+		*v = r.compiled().strategy.inspect(r.Carry(from, *s, now), now)
 		v.Allowed = true
 		return false
 	}

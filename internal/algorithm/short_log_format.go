@@ -6,8 +6,8 @@ import "github.com/ringlimit/ringlimit/limit"
 // otherwise a sliding counter. A nominal burst, which no other window has, tells it apart. Stored data and the previous
 // release use this form.
 
-// slidingWindowMark is the nominal burst of an encoded SlidingWindow.
-const slidingWindowMark = MaxExact
+// slidingWindowFlag is the nominal burst of an encoded SlidingWindow.
+const slidingWindowFlag = MaxExact
 
 // encodableSpec returns the Spec as it is encoded.
 func encodableSpec(s limit.Spec) limit.Spec {
@@ -18,13 +18,13 @@ func encodableSpec(s limit.Spec) limit.Spec {
 	if s.Limit <= MaxExact {
 		s.Algorithm = limit.SlidingWindowLog
 	}
-	s.Nominal.Burst = slidingWindowMark
+	s.Nominal.Burst = slidingWindowFlag
 	return s
 }
 
 // decodedSpec is the reverse of encodable.
 func decodedSpec(s limit.Spec) limit.Spec {
-	if slides(s.Algorithm) && s.Nominal.Burst == slidingWindowMark {
+	if slides(s.Algorithm) && s.Nominal.Burst == slidingWindowFlag {
 		s.Algorithm = limit.SlidingWindow
 		s.Nominal.Burst = 0
 	}

@@ -8,14 +8,14 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// slackTime is the time whose share of a limit a crash may lose with [limit.DurabilityAuto].
+// slackTime is the time whose portion of a limit a crash may lose with [limit.DurabilityAuto].
 const slackTime = 5 * time.Second
 
 // Slack returns how many charged units of a counter may still be unreplicated when a check is answered. A negative
 // result means that the counter is not replicated, and math.MaxInt64 that there is no bound.
 //
 // With [limit.DurabilityAuto], that is 1% of the limit or what the limit gives back in 5 seconds, whichever is more. A
-// global rule gets only 1% of this region's share.
+// global rule gets only 1% of this region's part.
 func Slack(s limit.Spec) int64 {
 	s = protectedSpec(s)
 	slack := TightSlack(s)

@@ -103,14 +103,14 @@ func (k *slidingCounter) reset(c counts, now int64) time.Duration {
 }
 
 func (k *slidingCounter) peek(s State, now, cost int64) limit.Verdict {
-	v := k.look(s, now)
+	v := k.inspect(s, now)
 	if v.Allowed = cost <= v.Remaining; !v.Allowed {
 		v.RetryAfter = k.until(s, now, k.limit-cost)
 	}
 	return v
 }
 
-func (k *slidingCounter) look(s State, now int64) limit.Verdict {
+func (k *slidingCounter) inspect(s State, now int64) limit.Verdict {
 	c, now := k.countsAt(&s, now)
 	return limit.Verdict{Limit: k.limit, Remaining: max(0, k.room(c, now)), ResetAfter: k.reset(c, now)}
 }

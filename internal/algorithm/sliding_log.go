@@ -38,14 +38,14 @@ func (l *slidingLog) take(s *State, v *limit.Verdict, now, cost int64) {
 }
 
 func (l *slidingLog) peek(s State, now, cost int64) limit.Verdict {
-	v := l.look(s, now)
+	v := l.inspect(s, now)
 	if v.Allowed = cost <= v.Remaining; !v.Allowed {
 		v.RetryAfter = l.until(s, now, l.limit-cost)
 	}
 	return v
 }
 
-func (l *slidingLog) look(s State, now int64) limit.Verdict {
+func (l *slidingLog) inspect(s State, now int64) limit.Verdict {
 	c, now := l.liveAt(&s, now)
 	return limit.Verdict{Limit: l.limit, Remaining: max(0, l.limit-c.used), ResetAfter: l.reset(s.Log, c, now)}
 }

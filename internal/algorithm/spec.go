@@ -14,7 +14,7 @@ const (
 )
 
 // EncodeSpec returns the Spec as JSON. Equal Specs produce equal bytes. [limit.DurabilityAsync] is encoded as [limit.DurabilityAuto];
-// see [Rule.Stored]. A [limit.SlidingWindow] is encoded as another algorithm with a mark.
+// see [Rule.Stored]. A [limit.SlidingWindow] is encoded as another algorithm with a flag.
 func EncodeSpec(s limit.Spec) []byte {
 	if s.Durability == limit.DurabilityAsync {
 		s.Durability = limit.DurabilityAuto

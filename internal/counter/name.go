@@ -41,8 +41,8 @@ const (
 	ByBackstop  = "address"    // the IP address of a per-IP backstop, which no rule can count by
 )
 
-// ReceiptPrefix begins the name of the counter that records how much of a debt a region has paid.
-const ReceiptPrefix = "\x00\x00receipt"
+// PaymentsPrefix begins the name of the counter that records how much of a debt a region has paid.
+const PaymentsPrefix = "\x00\x00receipt"
 
 // No other counter ends like a block or a pause, because the labels in a name determine how many parts follow.
 const (

@@ -68,7 +68,7 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 	if a.refusal != nil {
 		return a.refuse(now), 0, nil
 	}
-	seen, err := a.look(ctx, now)
+	seen, err := a.peekAll(ctx, now)
 	if err != nil {
 		return wait.Answer{}, 0, err
 	}
@@ -88,7 +88,7 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 		answer.Slots = publicHold(held.slots)
 		return answer, 0, nil
 	}
-	seen, err = a.standInLine(ctx, now, seen)
+	seen, err = a.claimTurn(ctx, now, seen)
 	if err != nil {
 		return wait.Answer{}, 0, err
 	}
@@ -114,9 +114,9 @@ func (a *Attempt) afterDenial(ctx context.Context, now int64, seen *outlook) (an
 		return wait.Answer{Verdict: a.conclude(seen), IsFinal: true, Width: 1, Pace: a.pace()}, 0
 	}
 	a.denial = a.verdict(seen)
-	untilLook := min(a.untilNextLook(now, seen), a.timeLeft(now), wait.LongestOpen)
+	untilPeek := min(a.untilNextPeek(now, seen), a.timeLeft(now), wait.LongestOpen)
 	if a.waker == nil {
-		return a.askAgain(untilLook), 0
+		return a.askAgain(untilPeek), 0
 	}
 	openLeft := wait.LongestOpen - time.Duration(now-a.began)
 	if openLeft <= 0 {
@@ -124,7 +124,7 @@ func (a *Attempt) afterDenial(ctx context.Context, now int64, seen *outlook) (an
 	}
 	a.hasSlept = true
 	forgetWait(&a.denial)
-	return wait.Answer{}, min(untilLook, openLeft)
+	return wait.Answer{}, min(untilPeek, openLeft)
 }
 
 func (a *Attempt) timeLeft(now int64) time.Duration { return time.Duration(a.deadline - now) }
@@ -133,8 +133,8 @@ func (a *Attempt) mustGiveUp(now int64, seen *outlook) bool {
 	return seen.isHopeless || seen.least >= a.timeLeft(now)
 }
 
-// untilNextLook returns when the waiter has to look again, unless it is woken. The result is positive.
-func (a *Attempt) untilNextLook(now int64, seen *outlook) time.Duration {
+// untilNextPeek returns when the waiter has to peek again, unless it is woken. The result is positive.
+func (a *Attempt) untilNextPeek(now int64, seen *outlook) time.Duration {
 	switch {
 	case seen.needsPolling || seen.awaitsOthers && a.waker == nil:
 		waited := time.Duration(now - a.ticket.since)

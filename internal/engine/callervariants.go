@@ -12,8 +12,8 @@ import (
 const (
 	// cachedVariants is how many variants a variantCache keeps. Each takes about 600 bytes.
 	cachedVariants = 1 << 15
-	// minVariantPlaces is the size of an empty variantTable.
-	minVariantPlaces = 64
+	// minVariantCells is the size of an empty variantTable.
+	minVariantCells = 64
 )
 
 // callerNumbers has the fields of a caller's limit that may differ for each customer.
@@ -61,7 +61,7 @@ type variantTable []atomic.Pointer[variant]
 
 func newVariantCache() *variantCache {
 	c := &variantCache{seed: maphash.MakeSeed()}
-	c.table.Store(new(make(variantTable, minVariantPlaces)))
+	c.table.Store(new(make(variantTable, minVariantCells)))
 	return c
 }
 
@@ -76,13 +76,13 @@ func (c *variantCache) put(v *variant) {
 	v.hash = c.hashOf(&v.limit)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	place, replaced := c.table.Load().locate(v.hash, &v.limit)
+	cell, replaced := c.table.Load().locate(v.hash, &v.limit)
 	if replaced == nil {
 		c.makeRoom()
 		c.count++
-		place, _ = c.table.Load().locate(v.hash, &v.limit)
+		cell, _ = c.table.Load().locate(v.hash, &v.limit)
 	}
-	place.Store(v)
+	cell.Store(v)
 }
 
 // makeRoom prepares the table for one more variant. The caller holds mu.
@@ -90,7 +90,7 @@ func (c *variantCache) makeRoom() {
 	table := *c.table.Load()
 	switch {
 	case c.count == cachedVariants:
-		c.table.Store(new(make(variantTable, minVariantPlaces)))
+		c.table.Store(new(make(variantTable, minVariantCells)))
 		c.count = 0
 	case c.count == len(table)/2:
 		c.table.Store(new(table.doubled()))
@@ -103,13 +103,13 @@ func (c *variantCache) hashOf(l *limit.CallerLimit) uint64 {
 	return maphash.String(c.seed, l.Name) + maphash.String(c.seed, l.Timezone) + maphash.Comparable(c.seed, numbers)
 }
 
-// locate returns the variant for l and its place, or else a free place for it.
+// locate returns the variant for l and its cell, or else a free cell for it.
 func (t variantTable) locate(hash uint64, l *limit.CallerLimit) (*atomic.Pointer[variant], *variant) {
 	for i := hash; ; i++ {
-		place := &t[i&uint64(len(t)-1)]
-		v := place.Load()
+		cell := &t[i&uint64(len(t)-1)]
+		v := cell.Load()
 		if v == nil || v.hash == hash && v.limit == *l {
-			return place, v
+			return cell, v
 		}
 	}
 }
@@ -119,8 +119,8 @@ func (t variantTable) doubled() variantTable {
 	for i := range t {
 		v := t[i].Load()
 		if v != nil {
-			place, _ := larger.locate(v.hash, &v.limit)
-			place.Store(v)
+			cell, _ := larger.locate(v.hash, &v.limit)
+			cell.Store(v)
 		}
 	}
 	return larger

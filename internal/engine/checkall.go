@@ -135,7 +135,7 @@ func (b *batch) addCall(i int, w *rules.Winner) {
 	call := &b.calls[len(b.calls)-1]
 	terms := Terms{Mode: modeOf(req), Cost: requests.Units(req)}
 	terms.fill(&call.Charge, w)
-	b.engine.useRegionShare(call)
+	b.engine.useRegionPart(call)
 
 	start := len(b.names)
 	b.names = append(b.names, w.Counter...) // the next match overwrites w.Counter

@@ -38,7 +38,7 @@ func (m *member) needsOnlyATurn() bool {
 	return delaysRequests(m.Rule) || m.take.Rule.Lead(m.take.Cost) <= time.Second
 }
 
-// claimOf returns the waiter's claim as a look leaves it on the member's counter.
+// claimOf returns the waiter's claim as a peek leaves it on the member's counter.
 func (a *Attempt) claimOf(m *member, claim *owner.Claim) *owner.Claim {
 	if !a.yieldsTurns || !m.needsOnlyATurn() {
 		return claim
@@ -48,13 +48,13 @@ func (a *Attempt) claimOf(m *member, claim *owner.Claim) *owner.Claim {
 	return &idle
 }
 
-// standInLine makes sure, after a denial, that each counter has the waiter's claim, and knows when the waiter can use it.
+// claimTurn makes sure, after a denial, that each counter has the waiter's claim, and knows when the waiter can use it.
 // It returns the latest outlook, which is a denial.
-func (a *Attempt) standInLine(ctx context.Context, now int64, denied *outlook) (*outlook, error) {
+func (a *Attempt) claimTurn(ctx context.Context, now int64, denied *outlook) (*outlook, error) {
 	a.expectsRoom = false
 	var err error
 	if denied.lacksClaims && !a.mustGiveUp(now, denied) {
-		denied, err = a.lookAgain(ctx, now, denied)
+		denied, err = a.peekAgain(ctx, now, denied)
 	}
 	if err != nil || a.mustGiveUp(now, denied) {
 		return denied, err
@@ -66,13 +66,13 @@ func (a *Attempt) standInLine(ctx context.Context, now int64, denied *outlook) (
 	if a.yieldsTurns == yielded && time.Duration(a.ticket.notBefore-told).Abs() <= readyTolerance {
 		return denied, nil
 	}
-	return a.lookAgain(ctx, now, denied)
+	return a.peekAgain(ctx, now, denied)
 }
 
-// lookAgain returns a newer denial. If the group seems ready, the waiter only gets to try again soon, because a take can
-// fail for reasons that a look does not show, and must not be repeated in a tight loop.
-func (a *Attempt) lookAgain(ctx context.Context, now int64, denied *outlook) (*outlook, error) {
-	seen, err := a.look(ctx, now)
+// peekAgain returns a newer denial. If the group seems ready, the waiter only gets to try again soon, because a take can
+// fail for reasons that a peek does not show, and must not be repeated in a tight loop.
+func (a *Attempt) peekAgain(ctx context.Context, now int64, denied *outlook) (*outlook, error) {
+	seen, err := a.peekAll(ctx, now)
 	if err != nil || !seen.isReady() {
 		return seen, err
 	}
@@ -90,7 +90,7 @@ func (a *Attempt) Withdraw(ctx context.Context, now int64) {
 	var calls []owner.Call
 	for i := range a.members {
 		if m := &a.members[i]; m.claims() {
-			calls = append(calls, m.lookCall(claim))
+			calls = append(calls, m.peekCall(claim))
 		}
 	}
 	_ = a.engine.cfg.Counters.DecideAll(context.WithoutCancel(ctx), calls, make([]limit.Verdict, len(calls)))

@@ -166,7 +166,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	call, v := &s.call[0], &s.verdict[0]
 	call.LocalOnly = s.terms.LocalOnly
 	s.terms.fill(&call.Charge, w)
-	e.useRegionShare(call)
+	e.useRegionPart(call)
 	var err error
 	if call.Hold.Kind == algorithm.NoHold {
 		err = e.cfg.Counters.Decide(ctx, call, v)
@@ -228,7 +228,7 @@ func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Wi
 	calls, refused := AppendCalls(s.calls, winners, terms)
 	s.calls = calls
 	for i := range calls {
-		e.useRegionShare(&calls[i])
+		e.useRegionPart(&calls[i])
 	}
 	answers := limits[len(limits)-len(calls):]
 	var err error
@@ -246,14 +246,14 @@ func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Wi
 	return nil
 }
 
-// useRegionShare replaces a global limit by this region's share of it.
-func (e *Engine) useRegionShare(call *owner.Call) {
-	if call.Rule.Scope == limit.ScopeGlobal && e.cfg.RegionShare != nil {
-		call.Rule = e.cfg.RegionShare(call.Rule)
+// useRegionPart replaces a global limit by this region's part of it.
+func (e *Engine) useRegionPart(call *owner.Call) {
+	if call.Rule.Scope == limit.ScopeGlobal && e.cfg.RegionPart != nil {
+		call.Rule = e.cfg.RegionPart(call.Rule)
 	}
 }
 
-// showWholeLimit undoes useRegionShare in a verdict, so that clients see the rule as it was written.
+// showWholeLimit undoes useRegionPart in a verdict, so that clients see the rule as it was written.
 func showWholeLimit(v *limit.Verdict) {
 	if v.Rule.Scope == limit.ScopeGlobal {
 		v.Rule = algorithm.RuleOf(v.Rule).Whole().Public()

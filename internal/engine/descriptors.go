@@ -13,8 +13,8 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A Keeper keeps holds between Envoy's call at the start of a request and its call at the end.
-type Keeper interface {
+// A HoldStore keeps holds between Envoy's call at the start of a request and its call at the end.
+type HoldStore interface {
 	// Keep returns an id for a hold, and settles the hold itself after ttl.
 	Keep(h *limit.Hold, ttl time.Duration) (id string)
 	// SettleAll settles holds by their ids, which may come from other nodes.
@@ -48,7 +48,7 @@ func (e *Engine) CheckDescriptors(ctx context.Context, req *descriptor.Request) 
 	}
 	resp, err := set.Domain(req.Domain).Decide(ctx, counters, req)
 	if settlements := req.Settlements(); len(settlements) > 0 && !isInputError(err) {
-		e.cfg.Keeper.SettleAll(ctx, settlements)
+		e.cfg.HoldStore.SettleAll(ctx, settlements)
 	}
 	if err != nil {
 		counters.held.Hold().Settle(0)
@@ -107,7 +107,7 @@ func (e *Engine) keep(held *limit.Hold, ttl time.Duration) (id string) {
 		held.Settle(0)
 		return ""
 	}
-	return e.cfg.Keeper.Keep(held, ttl)
+	return e.cfg.HoldStore.Keep(held, ttl)
 }
 
 // observeDescriptor passes the verdict of one descriptor to the metrics, the trace and the recorder.

@@ -62,10 +62,10 @@ type Config struct {
 	Counters Counters
 	Holds    *hold.Registry
 
-	// Now returns the time in Unix nanoseconds; the default is the system's clock. Keeper keeps holds between
+	// Now returns the time in Unix nanoseconds; the default is the system's clock. HoldStore keeps holds between
 	// two calls of Envoy, and only CheckDescriptors needs it.
-	Now    func() int64
-	Keeper Keeper
+	Now       func() int64
+	HoldStore HoldStore
 
 	// Namer hashes secret keys. If it is nil, clients are counted by their keys. Otherwise NamerReady
 	// must report whether the Namer has the cluster's hash key yet.
@@ -75,8 +75,8 @@ type Config struct {
 	// HidesKey reports whether the counter is known to have a hidden key. It may be nil.
 	HidesKey func(counter []byte) bool
 
-	// RegionShare returns this region's share of a global limit. If it is nil, the whole limit applies.
-	RegionShare func(*algorithm.Rule) *algorithm.Rule
+	// RegionPart returns this region's part of a global limit. If it is nil, the whole limit applies.
+	RegionPart func(*algorithm.Rule) *algorithm.Rule
 
 	// Recall answers a call if its counter is known to deny it; see forward.Router. Only Recall and
 	// RecallDescriptors need it.

@@ -134,7 +134,7 @@ func (e *Engine) newMember(w rules.Winner, check *costedCheck, fallsBack bool) m
 	}
 	terms.fill(&m.take.Charge, &w)
 	m.isFree = req.Cost == free.Cost && (w.Rule.Algorithm != limit.Concurrency || !check.isHeld)
-	e.useRegionShare(&m.take)
+	e.useRegionPart(&m.take)
 	if m.take.Hold.Kind == algorithm.Guess {
 		m.take.Cost = max(min(m.take.Cost, m.take.Rule.Capacity()), 1) // a guess is no reason to refuse a call for good
 		m.take.Hold.Kind = algorithm.Exact                             // what remains is not enough
@@ -163,7 +163,7 @@ func (m *member) canDelay() bool { return !m.isFree && !m.Rule.Shadow }
 
 func (m *member) isTaken() bool { return !m.isFree && m.take.Mode == algorithm.Take }
 
-// claims reports whether the member stands in its counter's line.
+// claims reports whether the member leaves a claim on its counter.
 func (m *member) claims() bool { return m.isTaken() && !m.Rule.Shadow }
 
 // show gives a verdict of the member's counter the rule as it was written.

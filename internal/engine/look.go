@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A question is what a call of a look asks about a member.
+// A question is what a call of a peek asks about a member.
 type question struct {
 	member int
 	about  topic
@@ -24,9 +24,9 @@ const (
 	ofBlock
 )
 
-// look asks all counters, pauses and blocks of the group at once. It leaves the waiter's claims, and takes nothing.
-func (a *Attempt) look(ctx context.Context, now int64) (*outlook, error) {
-	calls, questions := a.lookCalls(a.claim(now))
+// peekAll asks all counters, pauses and blocks of the group at once. It leaves the waiter's claims, and takes nothing.
+func (a *Attempt) peekAll(ctx context.Context, now int64) (*outlook, error) {
+	calls, questions := a.peekCalls(a.claim(now))
 	answers := make([]limit.Verdict, len(calls))
 	if err := a.engine.cfg.Counters.DecideAll(ctx, calls, answers); err != nil {
 		return nil, err
@@ -50,14 +50,14 @@ func (a *Attempt) look(ctx context.Context, now int64) (*outlook, error) {
 		}
 		m.denyDistantTurn(v)
 		m.judgeTurn(v, a.timeLeft(now))
-		m.judgeLine(v, seen.standings[q.member], time.Duration(now-a.began))
+		m.judgeStanding(v, seen.standings[q.member], time.Duration(now-a.began))
 		seen.add(q.member, m, *v, seen.standings[q.member])
 	}
 	return seen, nil
 }
 
-// lookCalls returns the calls of a look. The call for a member's counter comes before the member's other calls.
-func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions []question) {
+// peekCalls returns the calls of a peek. The call for a member's counter comes before the member's other calls.
+func (a *Attempt) peekCalls(claim *owner.Claim) (calls []owner.Call, questions []question) {
 	ask := func(i int, about topic, call owner.Call) {
 		calls = append(calls, call)
 		questions = append(questions, question{i, about})
@@ -71,7 +71,7 @@ func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions [
 			continue
 		}
 		if !a.skipsCounter() {
-			ask(i, ofCounter, m.lookCall(a.claimOf(m, claim)))
+			ask(i, ofCounter, m.peekCall(a.claimOf(m, claim)))
 		}
 		ask(i, ofPause, peek(m.Counter.Pause(), a.engine.pauseRule))
 		if block, ok := m.Block(); ok {
@@ -81,14 +81,14 @@ func (a *Attempt) lookCalls(claim *owner.Claim) (calls []owner.Call, questions [
 	return calls, questions
 }
 
-// skipsCounter reports whether the take can serve as the look at the counter. That saves a call if the take is allowed,
+// skipsCounter reports whether the take can serve as the peek at the counter. That saves a call if the take is allowed,
 // and with only one counter, a denial leaves nothing to give back.
 func (a *Attempt) skipsCounter() bool {
 	return a.expectsRoom && len(a.members) == 1 && a.members[0].isTaken() && !delaysRequests(a.members[0].Rule)
 }
 
-// lookCall returns the call that asks whether the member's whole cost fits.
-func (m *member) lookCall(claim *owner.Claim) owner.Call {
+// peekCall returns the call that asks whether the member's whole cost fits.
+func (m *member) peekCall(claim *owner.Claim) owner.Call {
 	call := m.takeCall(claim)
 	call.Mode = algorithm.Peek
 	call.Hold = algorithm.HoldRef{}
@@ -119,9 +119,9 @@ func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
 	}
 }
 
-// judgeLine denies for good if the turn behind the earlier claims comes after the check's MaxDelay. As in an ordinary
+// judgeStanding denies for good if the turn behind the earlier claims comes after the check's MaxDelay. As in an ordinary
 // queue, that bound counts all who are ahead.
-func (m *member) judgeLine(v *limit.Verdict, standing owner.Standing, waited time.Duration) {
+func (m *member) judgeStanding(v *limit.Verdict, standing owner.Standing, waited time.Duration) {
 	if !delaysRequests(m.Rule) || m.check.MaxDelay == 0 || v.Allowed || v.InUse > 0 || standing.Wait == 0 || m.canNeverPass(v) {
 		return
 	}

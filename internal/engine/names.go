@@ -26,7 +26,7 @@ func (e *Engine) levelBuckets(ctx context.Context, localOnly bool, winners []rul
 	for i := range limits {
 		rule := algorithm.RuleOf(limits[i].Rule)
 		isBucket := rule.Algorithm == limit.TokenBucket || rule.Algorithm == limit.LeakyBucket
-		if !isBucket || rule.Scope == limit.ScopeGlobal { // a region sees only its share of the bucket
+		if !isBucket || rule.Scope == limit.ScopeGlobal { // a region sees only its part of the bucket
 			continue
 		}
 		switch {

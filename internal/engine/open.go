@@ -52,7 +52,7 @@ func (o *OpenRequests) enter(waiter uint64, bytes int) <-chan struct{} {
 	if o.bells == nil {
 		o.bells = map[uint64]chan struct{}{}
 	}
-	bell := make(chan struct{}, 1) // a wake-up may overtake the answer to the look
+	bell := make(chan struct{}, 1) // a wake-up may overtake the answer to the peek
 	o.bells[waiter] = bell
 	o.bytes += bytes
 	return bell
@@ -65,14 +65,14 @@ func (o *OpenRequests) leave(waiter uint64, bytes int) {
 	o.bytes -= bytes
 }
 
-// Wake makes the waiter's open request look again.
+// Wake makes the waiter's open request peek again.
 func (o *OpenRequests) Wake(waiter uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	ring(o.bells[waiter])
 }
 
-// WakeAll makes all open requests look again, which brings their claims to any new owners.
+// WakeAll makes all open requests peek again, which brings their claims to any new owners.
 func (o *OpenRequests) WakeAll() {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 // An outlook is what the owners have said about a group.
 type outlook struct {
 	limits    []limit.Verdict  // of each member; the Rule is nil if the member was not asked
-	standings []owner.Standing // of each member, at the latest look
+	standings []owner.Standing // of each member, at the latest peek
 
 	lacksClaims  bool // a counter was not looked at, or a take may have ended its claim
 	isDenied     bool

@@ -11,7 +11,7 @@ import (
 // mostWidth is the most callers of one queue that ask at once.
 const mostWidth = 32
 
-// width returns the waiter's share of the room that is left, in calls like this one.
+// width returns the waiter's portion of the room that is left, in calls like this one.
 func (g *group) width(seen *outlook) int {
 	room := int64(mostWidth)
 	for i := range g.members {

@@ -65,8 +65,8 @@ func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, l
 		s.terms.fill(&charge, w)
 		v, denied := e.recallCharge(s, charge, shed)
 		if block, ok := w.Block(); ok {
-			look := algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: algorithm.Peek}
-			b, blocked := e.recallCharge(s, look, shed)
+			peek := algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: algorithm.Peek}
+			b, blocked := e.recallCharge(s, peek, shed)
 			if blocked {
 				denial := limit.Verdict{Rule: w.Rule.Public(), Reason: limit.Blocked, Source: b.Source, Limit: w.Rule.Capacity(), RetryAfter: b.RetryAfter}
 				v = blockedVerdict(denial, v)
@@ -88,7 +88,7 @@ func (e *Engine) recallCharge(s *scratch, charge algorithm.Charge, stale bool) (
 	call, v := &s.call[0], &s.verdict[0]
 	*call = owner.Call{Charge: charge}
 	*v = limit.Verdict{}
-	e.useRegionShare(call)
+	e.useRegionPart(call)
 	if !e.cfg.Recall(call, stale, v) {
 		return limit.Verdict{}, false
 	}

@@ -20,8 +20,8 @@ func publicHold(h *hold.Hold) *limit.Hold {
 	return &h.Hold
 }
 
-// take charges or holds all members of the group, or none. A member that only peeks keeps its verdict from the look.
-func (a *Attempt) take(ctx context.Context, now int64, looked *outlook) (*outlook, holds, error) {
+// take charges or holds all members of the group, or none. A member that only peeks keeps its verdict from the peek.
+func (a *Attempt) take(ctx context.Context, now int64, peeked *outlook) (*outlook, holds, error) {
 	var calls []owner.Call
 	var asked []int
 	claim := a.claim(now)
@@ -45,7 +45,7 @@ func (a *Attempt) take(ctx context.Context, now int64, looked *outlook) (*outloo
 	if err != nil {
 		return nil, holds{}, err
 	}
-	seen := &outlook{limits: looked.limits, standings: looked.standings, lacksClaims: true}
+	seen := &outlook{limits: peeked.limits, standings: peeked.standings, lacksClaims: true}
 	for k, i := range asked {
 		if answers[k].Reason == limit.TurnTooLate { // another waiter was faster
 			answers[k].Reason = limit.NoReason

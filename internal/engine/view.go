@@ -12,7 +12,7 @@ func (e *Engine) ViewConfig() usage.Config {
 		Failed:      e.failed,
 		Namer:       e.cfg.Namer,
 		NamerReady:  e.cfg.NamerReady,
-		RegionShare: e.cfg.RegionShare,
+		RegionShare: e.cfg.RegionPart,
 		Privacy:     e.cfg.Privacy,
 
 		KeysAreCredentials: e.SawCredential,

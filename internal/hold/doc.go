@@ -12,7 +12,7 @@
 //  3. Registry.Conclude takes the verdicts. If the request is refused, what may have been entered is settled with 0.
 //  4. Hold.Settle sends the cost. Registry.Due repeats it until Registry.Acknowledge.
 //
-// internal/algorithm/reserve.go says why no budget is minted, and owner/holders.go how the reports are used.
+// internal/algorithm/reserve.go says why no budget is minted, and owner/requesters.go how the reports are used.
 // DESIGN.md in this folder has the invariants, and the tests that check them.
 //
 // This package is part of a node's machinery: programs should use the packages ringlimit (to embed a node),

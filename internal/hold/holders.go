@@ -74,8 +74,8 @@ func (h *Holders) Shares(now int64, partition int, id owner.ID) []Share {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, held := range holds {
-		s := byHolder[held.Holder]
-		byHolder[held.Holder] = Share{h.known[held.Holder].node, s.Holds + 1, s.Units + held.Units, max(s.Oldest, held.Age)}
+		s := byHolder[held.Requester]
+		byHolder[held.Requester] = Share{h.known[held.Requester].node, s.Holds + 1, s.Units + held.Units, max(s.Oldest, held.Age)}
 	}
 	return slices.SortedFunc(maps.Values(byHolder), func(a, b Share) int { return cmp.Compare(a.Node, b.Node) })
 }

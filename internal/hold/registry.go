@@ -181,7 +181,7 @@ func (r *Registry) Begin(calls []owner.Call) (*Hold, error) {
 			}
 			return nil, ErrTooMany
 		}
-		c.Hold.Holder, c.Hold.Serial = r.cfg.Holder, p.serial
+		c.Hold.Requester, c.Hold.Serial = r.cfg.Holder, p.serial
 	}
 	return h, nil
 }
@@ -365,7 +365,7 @@ func (s *shard) startSettling(p *part, now int64) {
 }
 
 func (r *Registry) settleOf(p *part) owner.Call {
-	ref := algorithm.HoldRef{Holder: r.cfg.Holder, Serial: p.serial, Kind: algorithm.Exact}
+	ref := algorithm.HoldRef{Requester: r.cfg.Holder, Serial: p.serial, Kind: algorithm.Exact}
 	c := owner.Call{Charge: algorithm.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: algorithm.Settle, Hold: ref}}
 	c.Window = p.rule.Length
 	if p.charge {

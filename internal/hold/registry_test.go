@@ -111,7 +111,7 @@ func TestBeginNumbersOnlyTakesThatHold(t *testing.T) {
 		t.Errorf("without a call that holds, Begin returned %v, %v", h, err)
 	}
 	f.admit(t, calls...).Settle(2)
-	if calls[0].Hold.Serial != 0 || calls[1].Hold.Serial != 0 || calls[2].Hold.Holder != holderID {
+	if calls[0].Hold.Serial != 0 || calls[1].Hold.Serial != 0 || calls[2].Hold.Requester != holderID {
 		t.Errorf("the calls are %+v", calls)
 	}
 	if len(f.sent) != 1 || f.sent[0].Hold != calls[2].Hold || f.sent[0].Mode != algorithm.Settle {

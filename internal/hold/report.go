@@ -80,7 +80,7 @@ func (r *Registry) List(partition int, now int64) owner.HoldList {
 		if ok && r.inPlace(p) { // an owner refuses a list with a counter of another partition
 			p.listed = true
 			list.Holds = append(list.Holds, owner.Hold{
-				Holder: r.cfg.Holder, Serial: p.serial, State: state,
+				Requester: r.cfg.Holder, Serial: p.serial, State: state,
 				ID: p.id, Name: p.counter, Rule: p.rule, Units: p.units, Age: time.Duration(max(0, now-p.began)),
 			})
 		}

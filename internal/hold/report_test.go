@@ -80,7 +80,7 @@ func TestListsSayHowFarEachHoldHasCome(t *testing.T) {
 	got := map[string]owner.HoldState{}
 	for _, h := range f.listed() {
 		got[string(h.Name)] = h.State
-		if _, partition := locate(f.seed, h.Name); !f.Has(partition) || h.Age != time.Second || h.Holder != holderID {
+		if _, partition := locate(f.seed, h.Name); !f.Has(partition) || h.Age != time.Second || h.Requester != holderID {
 			t.Errorf("partition %d lists %+v", partition, h)
 		}
 	}

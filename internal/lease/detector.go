@@ -23,10 +23,10 @@ const countMask = 0xff
 // note counts a check, and reports whether its counter has just become busy.
 func (d *detector) note(now int64, id owner.ID) bool {
 	word := &d[id.Lo%uint64(len(d))]
-	mark := (id.Hi ^ uint64(now/int64(busyPeriod))<<8) &^ countMask
+	tag := (id.Hi ^ uint64(now/int64(busyPeriod))<<8) &^ countMask
 	seen := word.Load()
-	if seen&^countMask != mark {
-		seen = mark
+	if seen&^countMask != tag {
+		seen = tag
 	}
 	if seen&countMask == busyChecks {
 		return false

@@ -113,13 +113,13 @@ func (l *lease) answer(r *Request, reply *borrow.Reply) {
 	defer l.mu.Unlock()
 	if l.Answer(&r.Request, reply) && reply != nil && !reply.Unknown {
 		l.free, l.resetAt = reply.Free, r.sent+int64(reply.ResetAfter)
-		l.little = (reply.Right - r.Spent) / earlyShare
+		l.little = (reply.Right - r.Spent) / earlyDivisor
 	}
 }
 
-// earlyShare is the part of a lease that is left when its owner is asked early. A lease is for two ticks, so
+// earlyDivisor is the part of a lease that is left when its owner is asked early. A lease is for two ticks, so
 // at half each would be renewed twice.
-const earlyShare = 3
+const earlyDivisor = 3
 
 func (l *lease) expire() {
 	l.mu.Lock()

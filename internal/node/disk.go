@@ -25,7 +25,7 @@ func (n *Node) openDisk() {
 		CopyMemory: budget.Divide(n.cfg.Memory).DiskCopies,
 		Partitions: n.params.Partitions,
 		Partition:  n.nobody.Partition, // the same in every ring
-		Place:      n.place,
+		Seed:       n.place,
 		Rename:     n.renamer(n.cfg.hidesConfiguredKeys()).Rename,
 		Keep:       n.driver.Keep,
 		Now:        n.clock.Now,

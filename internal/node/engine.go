@@ -18,23 +18,23 @@ import (
 // newEngine connects an engine to a cluster.
 func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 	return engine.New(engine.Config{
-		Rules:       n.rules,
-		Counters:    n.router,
-		Recall:      n.router.Recall,
-		Holds:       n.holds.Holder.Registry(),
-		Now:         n.clock.Now,
-		Keeper:      n.holds.Envoy,
-		Namer:       n.namer,
-		NamerReady:  cluster.HasNamingKey,
-		HidesKey:    n.hidesKey,
-		RegionShare: n.regions.Part,
-		Open:        &n.openRequests,
-		Metrics:     n.metrics,
-		Tracer:      n.cfg.Tracer,
-		Recorder:    n.recorder,
-		Denials:     &n.denials,
-		Aliases:     &n.aliases,
-		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
+		Rules:      n.rules,
+		Counters:   n.router,
+		Recall:     n.router.Recall,
+		Holds:      n.holds.Holder.Registry(),
+		Now:        n.clock.Now,
+		HoldStore:  n.holds.Envoy,
+		Namer:      n.namer,
+		NamerReady: cluster.HasNamingKey,
+		HidesKey:   n.hidesKey,
+		RegionPart: n.regions.Part,
+		Open:       &n.openRequests,
+		Metrics:    n.metrics,
+		Tracer:     n.cfg.Tracer,
+		Recorder:   n.recorder,
+		Denials:    &n.denials,
+		Aliases:    &n.aliases,
+		Privacy:    usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
 	})
@@ -57,7 +57,7 @@ func newView(n *Node) *usage.View {
 	cfg.Raise = n.Raise
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
-		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.place.ID(counter)) },
+		ReceiptOf:    func(counter []byte) []byte { return n.table.PaymentsName(n.place.ID(counter)) },
 		Forget:       n.forgetEverywhere,
 		ResetRegions: n.regions.Reset,
 		NoteReset:    n.noteReset,

@@ -62,9 +62,9 @@ func (n *Node) partialListing() *listing.Partial { return listing.NewPartial(new
 // ownPage returns a page of this node's counters to a listing that places counters by the given seed.
 func (n *Node) ownPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
 	n.garbage.Collect()
-	before := n.place.Seed()
+	before := n.place.Load()
 	page, err := n.driver.List(partition, from)
-	if before != seed || n.place.Seed() != seed {
+	if before != seed || n.place.Load() != seed {
 		return owner.Page{}, n.driver.NotMine()
 	}
 	return page, err
@@ -79,7 +79,7 @@ type listedCluster struct {
 func newListedCluster(n *Node) *listedCluster {
 	return &listedCluster{node: n, known: transferrpc.Counters{
 		Partitions: n.params.Partitions,
-		Place:      owner.NewPlace(n.place.Seed()),
+		Seed:       owner.NewSharedSeed(n.place.Load()),
 		Partition:  n.nobody.Partition,
 		Rule:       n.table.Rule,
 	}}
@@ -94,7 +94,7 @@ func (c *listedCluster) Owner(partition int) membership.NodeID {
 
 func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
 	if id == c.node.id() {
-		return c.node.ownPage(c.known.Place.Seed(), partition, from)
+		return c.node.ownPage(c.known.Seed.Load(), partition, from)
 	}
 	member, found := c.node.pool.Member(id)
 	if !found {
@@ -106,7 +106,7 @@ func (c *listedCluster) Read(ctx context.Context, id membership.NodeID, partitio
 
 func (c *listedCluster) Check() error {
 	n := c.node
-	if n.place.Seed() != c.known.Place.Seed() {
+	if n.place.Load() != c.known.Seed.Load() {
 		return errors.New("this node has joined another cluster, which orders counters differently; try again")
 	}
 	if n.life.State().Leaving() {

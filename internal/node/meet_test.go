@@ -122,7 +122,7 @@ func TestUsedUpKeysStayDeniedWhileAMemberHasNotMoved(t *testing.T) {
 		late.joiner.Stop()      // so that it does not move by itself
 		s.between.Forwarder = true
 		forwarder := s.introduce(t)
-		for uint64(moved.place.Seed()) != anotherBirth.Seed {
+		for uint64(moved.place.Load()) != anotherBirth.Seed {
 			time.Sleep(10 * time.Millisecond)
 		}
 		time.Sleep(time.Second) // until the new owners have the counters
@@ -166,7 +166,7 @@ func TestMovingTwice(t *testing.T) {
 		for _, seed := range []uint64{11, 12} {
 			showSeed(t, n, seed)
 			n.cluster.AdoptSeed(t.Context())
-			if got := uint64(n.place.Seed()); got != seed {
+			if got := uint64(n.place.Load()); got != seed {
 				t.Errorf("the seed is %d, want %d", got, seed)
 			}
 		}

@@ -66,7 +66,7 @@ func TestLeasesOfClustersThatMeet(t *testing.T) {
 			t.Fatal("no check was admitted by a lease")
 		}
 		s.between.Forwarder = true // so that the smaller cluster stays the smaller one
-		moved := func(n *Node) bool { return n.place.Seed() == s.larger[0].place.Seed() }
+		moved := func(n *Node) bool { return n.place.Load() == s.larger[0].place.Load() }
 		beforeMove := 0
 		var traffic sync.WaitGroup
 		traffic.Go(func() {

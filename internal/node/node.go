@@ -74,8 +74,8 @@ type Node struct {
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	regions    *region.Regions
-	regionPort net.Listener // nil: other regions connect to other nodes
-	place      *owner.Place // where counters lie
+	regionPort net.Listener      // nil: other regions connect to other nodes
+	place      *owner.SharedSeed // where counters lie
 	rules      *live.Rules
 	hiding     *hiding.Policy // of the keys that the rules name
 	namer      *rules.Namer   // nil: clients are counted by their keys

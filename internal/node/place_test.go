@@ -36,8 +36,8 @@ func expectBirth(t *testing.T, want live.Birth, nodes ...*Node) {
 	t.Helper()
 	time.Sleep(2 * time.Second) // they look for it each second
 	for _, n := range nodes {
-		if key, ok := n.cluster.NamingKey(); uint64(n.place.Seed()) != want.Seed || !ok || key != want.NamingKey {
-			t.Errorf("%s: seed %x, naming key %x (%v); want %+v", n.Name(), n.place.Seed(), key, ok, want)
+		if key, ok := n.cluster.NamingKey(); uint64(n.place.Load()) != want.Seed || !ok || key != want.NamingKey {
+			t.Errorf("%s: seed %x, naming key %x (%v); want %+v", n.Name(), n.place.Load(), key, ok, want)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func rosterParts(n *Node) roster.Parts {
 type rosterHost struct{ node *Node }
 
 func (h rosterHost) Rules() membership.RulesSummary { return h.node.RulesSummary() }
-func (h rosterHost) Seed() uint64                   { return uint64(h.node.place.Seed()) }
+func (h rosterHost) Seed() uint64                   { return uint64(h.node.place.Load()) }
 func (h rosterHost) HasServed() bool                { return h.node.joiner.HasServed() }
 func (h rosterHost) Yields() bool                   { return h.node.joiner.Yields() }
 func (h rosterHost) BeforeView(v membership.View)   { h.node.cluster.NoticeMerges(v) }

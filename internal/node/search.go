@@ -14,9 +14,9 @@ import (
 
 // searchOwn searches this node's counters for a caller that places counters by the given seed.
 func (n *Node) searchOwn(ctx context.Context, seed owner.Seed, q *search.Query) search.Answer {
-	before := n.place.Seed()
+	before := n.place.Load()
 	answer := search.Scan(ctx, n.table, n.params.Partitions, n.clock.Now, q)
-	if before != seed || n.place.Seed() != seed {
+	if before != seed || n.place.Load() != seed {
 		return search.Answer{}
 	}
 	answer.Denials = n.denials.Of(n.clock.Now(), q)
@@ -55,7 +55,7 @@ func (c *listedCluster) Members() []membership.NodeID {
 }
 
 func (c *listedCluster) Search(ctx context.Context, id membership.NodeID, q *search.Query) (search.Answer, error) {
-	seed := c.known.Place.Seed()
+	seed := c.known.Seed.Load()
 	if id == c.node.id() {
 		return c.node.searchOwn(ctx, seed, q), nil
 	}

@@ -66,7 +66,7 @@ func (n *Node) claimDataDir() {
 	}
 	t := &n.tenancy
 	_ = os.MkdirAll(n.cfg.DataDir, 0o700)
-	claim, err := disk.Claim(n.cfg.DataDir)
+	claim, err := disk.LockDataDir(n.cfg.DataDir)
 	t.claim = claim
 	n.life.OnClose(t.release)
 	if errors.Is(err, disk.ErrInUse) {
@@ -177,7 +177,7 @@ func (n *Node) claimWithin(ctx context.Context, timeout time.Duration, isOver fu
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for timing.Sleep(ctx, pollEvery) == nil {
-		claim, err := disk.Claim(n.cfg.DataDir)
+		claim, err := disk.LockDataDir(n.cfg.DataDir)
 		if err == nil {
 			n.tenancy.claim = claim
 			return true

@@ -72,7 +72,7 @@ func (w *world) reserve(t *testing.T, s *site, kind algorithm.HoldKind, units in
 	for range 3 {
 		c := w.call(s, units)
 		w.serial++
-		c.Hold = algorithm.HoldRef{Holder: 1, Serial: w.serial, Kind: kind}
+		c.Hold = algorithm.HoldRef{Requester: 1, Serial: w.serial, Kind: kind}
 		_ = s.table.Decide(w.Now, c, &v)
 		if v.Allowed && v.Held == min(units, whole) {
 			return c.Hold

@@ -95,7 +95,7 @@ func newWorld(rule *algorithm.Rule, seed int, f faults) *world {
 
 func (s *site) newTable() *owner.Table {
 	t := owner.NewTable(owner.Config{Partitions: 1})
-	t.SetDebts(owner.Debts{Share: func(now int64, name []byte, _ *algorithm.Rule) (*algorithm.Rule, int64) {
+	t.SetDebts(owner.Debts{Part: func(now int64, name []byte, _ *algorithm.Rule) (*algorithm.Rule, int64) {
 		if string(name) != counter {
 			return nil, 0
 		}
@@ -156,7 +156,7 @@ func (w *world) check(s *site) {
 func (w *world) hold(s *site, c *owner.Call) {
 	c.Cost *= 4
 	w.serial++
-	c.Hold = algorithm.HoldRef{Holder: 1, Serial: w.serial, Kind: algorithm.Exact}
+	c.Hold = algorithm.HoldRef{Requester: 1, Serial: w.serial, Kind: algorithm.Exact}
 	var v limit.Verdict
 	_ = s.table.Decide(w.Now, c, &v)
 	if !v.Allowed {

@@ -83,7 +83,7 @@ func New(cfg Config) *Regions {
 	r.idsByHash.Store(new(map[string]string))
 	r.renew()
 	if cfg.Table != nil { // only Run needs a table
-		cfg.Table.SetDebts(owner.Debts{Share: r.shareOf, Replicate: cfg.Replicate})
+		cfg.Table.SetDebts(owner.Debts{Part: r.shareOf, Replicate: cfg.Replicate})
 	}
 	return r
 }

@@ -62,12 +62,12 @@ func newWorld(t tester, names rules.Names, file string) *world {
 		privacy.Hide = w.namer.Hash
 	}
 	clock := func() int64 { return w.now.UnixNano() }
-	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaShare: 80})
+	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaPercent: 80})
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: privacy, Denials: &w.denials,
-		Aliases:     &w.aliases,
-		RegionShare: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
+		Aliases:    &w.aliases,
+		RegionPart: func(r *algorithm.Rule) *algorithm.Rule { return r.WithPart(r.PartOf(0, 1, 2)) }, // one of two regions
 	})
 	w.cfg = w.engine.ViewConfig()
 	w.changeView(func(cfg *usage.Config) { cfg.Search = w.search })

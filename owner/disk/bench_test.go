@@ -21,7 +21,7 @@ func full(b *testing.B, counters int) (n *node, charge func()) {
 	}
 }
 
-// BenchmarkRound is a round in which all of 100,000 counters have changed, and one in which none has.
+// BenchmarkRound is a checkpoint in which all of 100,000 counters have changed, and one in which none has.
 func BenchmarkRound(b *testing.B) {
 	const counters = 100_000
 	for _, changed := range []bool{true, false} {

@@ -68,7 +68,7 @@ func TestLawBlocksOpenWithCopiesFillersOrNeither(t *testing.T) {
 			for i := range entries {
 				add(&b, &entries[i])
 			}
-			p := parser{place: new(owner.Place)}
+			p := parser{seed: new(owner.SharedSeed)}
 			err := p.parse(b.seal(0)[blockHead:])
 			if err != nil || !slices.EqualFunc(p.entries, entries, same) {
 				t.Fatalf("with %s: read %+v, %v; want %+v", name, p.entries, err, entries)

@@ -27,11 +27,11 @@ type Config struct {
 	Table      *owner.Table
 	Partitions int
 	Partition  func(hash uint64) int
-	Place      *owner.Place
+	Seed       *owner.SharedSeed
 	// Fallback has the counters of on_failure: local, in a single partition. They are read
 	// with the other counters, but only Finish saves them to disk.
 	Fallback *owner.Table
-	// CopyMemory limits the bytes of handed-off counters that wait for the next round; see [Disk.HandedOff].
+	// CopyMemory limits the bytes of handed-off counters that wait for the next checkpoint; see [Disk.HandedOff].
 	// It is at most 32 MiB, which is also the default.
 	CopyMemory int64
 	// Rename gives a counter of an earlier release its current name, and reports whether that is another name. It may be nil.
@@ -39,7 +39,7 @@ type Config struct {
 
 	// Keep takes counters that were read, as they were at that moment of Now. The names in
 	// entries are good until it returns. It is called from several goroutines, also with counters
-	// that were hashed a moment before Place has changed.
+	// that were hashed a moment before Seed has changed.
 	Keep func(partition int, at int64, entries []owner.Entry)
 
 	Now      func() int64 // the node's clock, in Unix nanoseconds
@@ -49,7 +49,7 @@ type Config struct {
 
 // Observer is told how the disk does. Its methods must be quick.
 type Observer interface {
-	// DiskWritten is called after each round that has succeeded. All files together have size
+	// DiskWritten is called after each checkpoint that has succeeded. All files together have size
 	// bytes.
 	DiskWritten(counters int, bytes, size int64, took time.Duration)
 	// DiskDamaged is called after files were read, with how many blocks and ends of files were
@@ -61,15 +61,15 @@ type Observer interface {
 
 const (
 	// every is how often changed counters are written. So a crash of all nodes costs the
-	// charges of that time, and of the time that a round takes.
+	// charges of that time, and of the time that a checkpoint takes.
 	every = 3 * time.Second
 	// retry is how often a Disk looks whether it may begin.
 	retry = time.Second
 	// mostLoad is how long a start waits for the disk. Ten million counters take some seconds.
 	mostLoad = time.Minute
-	// slowRound is when a round takes so long that the disk counts as failing. One of ten
+	// slowCheckpoint is when a checkpoint takes so long that the disk counts as failing. One of ten
 	// million counters takes ten seconds.
-	slowRound = 30 * time.Second
+	slowCheckpoint = 30 * time.Second
 )
 
 // Disk keeps the counters of one node. It is safe for concurrent use.
@@ -83,22 +83,22 @@ type Disk struct {
 	read   atomic.Bool // see Loaded
 
 	hasFollowed atomic.Bool   // see Follow
-	handedOff   atomic.Bool   // a partition was handed off since the last round
+	handedOff   atomic.Bool   // a partition was handed off since the last checkpoint
 	stopping    chan struct{} // see Stopping
 	prepareStop sync.Once
 
-	// turn has a place for whoever works with what follows, for a whole round. It is no mutex, as
+	// turn has room for whoever works with what follows, for a whole checkpoint. It is no mutex, as
 	// tests in virtual time could not wait for one.
-	turn     chan struct{}
-	lock     *os.File      // nil: this node may not write
-	loaded   bool          // all that there was has been read
-	filled   []atomic.Bool // by partition: counters of it were read
-	readLate bool          // files were read while the node was stopping, so the table may have refused their counters
-	closed   bool
-	ending   atomic.Bool // Finish has been called: nothing is begun any more
-	log      log
-	round    round
-	pass     pass
+	turn       chan struct{}
+	lock       *os.File      // nil: this node may not write
+	loaded     bool          // all that there was has been read
+	filled     []atomic.Bool // by partition: counters of it were read
+	readLate   bool          // files were read while the node was stopping, so the table may have refused their counters
+	closed     bool
+	ending     atomic.Bool // Finish has been called: nothing is begun any more
+	log        log
+	checkpoint checkpoint
+	pass       pass
 }
 
 // New makes a Disk that does nothing before Load.
@@ -115,7 +115,7 @@ func New(cfg Config) *Disk {
 	}
 	d.log = log{dir: d.dir, create: create, head: d.head, latest: &d.latest}
 	d.syncer = syncer{disk: d, log: d.log, wake: make(chan struct{}, 1), started: make(chan struct{})}
-	d.round.copies.limit = int(min(cfg.CopyMemory, maxQueued))
+	d.checkpoint.copies.limit = int(min(cfg.CopyMemory, maxQueued))
 	return d
 }
 
@@ -235,7 +235,7 @@ const patience = time.Second
 // directory back.
 func (d *Disk) Run(ctx context.Context) {
 	var work sync.WaitGroup
-	work.Go(func() { d.rounds(ctx) })
+	work.Go(func() { d.checkpoints(ctx) })
 	work.Go(func() { d.syncer.run(ctx) })
 	ended := make(chan struct{})
 	go func() {
@@ -250,7 +250,7 @@ func (d *Disk) Run(ctx context.Context) {
 	}
 }
 
-func (d *Disk) rounds(ctx context.Context) {
+func (d *Disk) checkpoints(ctx context.Context) {
 	timer := time.NewTimer(every)
 	defer timer.Stop()
 	for {
@@ -277,9 +277,9 @@ func (d *Disk) step(ctx context.Context) (next time.Duration) {
 	case !d.begin(ctx):
 		return retry
 	}
-	slow := time.AfterFunc(slowRound, func() { d.health.fail(errSlow, cannotWrite) })
+	slow := time.AfterFunc(slowCheckpoint, func() { d.health.fail(errSlow, cannotWrite) })
 	defer slow.Stop()
-	if d.write(ctx, d.pass.upTo(d.cfg.Partitions), d.worthWriting()) == nil { // else the next round tries again
+	if d.write(ctx, d.pass.upTo(d.cfg.Partitions), d.worthWriting()) == nil { // else the next checkpoint tries again
 		d.health.recovered()
 		d.syncer.open()
 	}
@@ -302,7 +302,7 @@ func (d *Disk) Finish(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	missing := int(d.round.open.Load())
+	missing := int(d.checkpoint.open.Load())
 	for p := range d.cfg.Partitions {
 		missing += d.cfg.Table.Changed(p, d.cfg.Now())
 	}
@@ -365,7 +365,7 @@ func (d *Disk) worthWriting() func(*algorithm.Rule) bool {
 	return lasting
 }
 
-// lasting says whether counters under the rule are worth a write in each round: one that is as
+// lasting says whether counters under the rule are worth a write in each checkpoint: one that is as
 // good as new after a minute has hardly anything left when its node is back. Those for which
 // answers wait are, or the file that has them would go.
 func lasting(r *algorithm.Rule) bool {

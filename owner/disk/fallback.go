@@ -48,7 +48,7 @@ func (d *Disk) fallbackFile() *fallbackFile {
 	return &fallbackFile{
 		path:       filepath.Join(d.cfg.DataDir, "fallback-counters"),
 		table:      d.cfg.Fallback,
-		place:      d.cfg.Place,
+		seed:       d.cfg.Seed,
 		now:        d.cfg.Now,
 		wall:       d.wall,
 		rename:     d.cfg.Rename,
@@ -62,7 +62,7 @@ func (d *Disk) fallbackFile() *fallbackFile {
 type fallbackFile struct {
 	path  string
 	table *owner.Table
-	place *owner.Place
+	seed  *owner.SharedSeed
 	now   func() int64 // the node's clock
 	wall  func() int64 // the system's clock
 
@@ -103,7 +103,7 @@ func (f *fallbackFile) merge(content []byte, clusters []string) error {
 	if h.Cluster != "" && len(clusters) > 0 && !slices.Contains(clusters, h.Cluster) {
 		return nil
 	}
-	p := parser{place: f.place, rename: f.rename}
+	p := parser{seed: f.seed, rename: f.rename}
 	for {
 		body, sum, err := r.block(nil)
 		if errors.Is(err, io.EOF) {

@@ -20,7 +20,7 @@ func fallbackAt(dir string, elapsed time.Duration) *fallbackFile {
 	table := owner.NewTable(owner.Config{Partitions: 1, Now: now, NoCopies: true})
 	table.SetPhase(0, owner.Holding)
 	return &fallbackFile{
-		path: filepath.Join(dir, "fallback"), table: table, place: owner.NewPlace(seed),
+		path: filepath.Join(dir, "fallback"), table: table, seed: owner.NewSharedSeed(seed),
 		now: now, wall: now, resetSince: table.ResetSince,
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // disks is files that fail when they are told to, and forget what was not synced.
 type disks struct {
-	mu    sync.Mutex // guards files; rounds and the syncer both create some
+	mu    sync.Mutex // guards files; checkpoints and the syncer both create some
 	files []*faulty
 	fails func(what string) bool // nil: never
 }
@@ -85,7 +85,7 @@ func (n *node) use(d *disks) {
 	n.disk.syncer.log.create = d.create
 }
 
-// Whatever fails and whenever the machine stops: a counter that a round has written has at least
+// Whatever fails and whenever the machine stops: a counter that a checkpoint has written has at least
 // that after a restart, and never more than was ever charged.
 func TestNothingWrittenIsLost(t *testing.T) {
 	longtest.Checks(t, 20)
@@ -100,7 +100,7 @@ func TestNothingWrittenIsLost(t *testing.T) {
 		media := &disks{}
 		n := started(t, dir, start)
 		n.use(media)
-		var charged, safe [5]int64 // by client: in all, and by the last round that succeeded
+		var charged, safe [5]int64 // by client: in all, and by the last checkpoint that succeeded
 		restart := func() {
 			n.kill()
 			media.crash(func(unsynced int64) int64 { return rapid.Int64Range(0, unsynced).Draw(r, "survives") })

@@ -10,8 +10,8 @@ var (
 	errFailing = errors.New("the disk has failed, and has not recovered yet")
 )
 
-// Flush writes the changed counters without waiting for the next round, and returns when they are on disk.
-// They include the counters that this node has just taken over. Flush does not count as a round, so it never
+// Flush writes the changed counters without waiting for the next checkpoint, and returns when they are on disk.
+// They include the counters that this node has just taken over. Flush does not count as a checkpoint, so it never
 // causes older files to be deleted sooner. It returns an error while the disk is failing, even if there was
 // nothing to write.
 func (d *Disk) Flush(ctx context.Context) error {

@@ -19,7 +19,7 @@ func FuzzParse(f *testing.F) {
 		b.reset()
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		p := parser{place: owner.NewPlace(seed)}
+		p := parser{seed: owner.NewSharedSeed(seed)}
 		if len(body) < countersAt-blockHead || p.parse(body) != nil {
 			return
 		}
@@ -30,7 +30,7 @@ func FuzzParse(f *testing.F) {
 		if again.empty() {
 			return
 		}
-		q := parser{place: owner.NewPlace(seed)}
+		q := parser{seed: owner.NewSharedSeed(seed)}
 		if err := q.parse(again.seal(p.wall)[blockHead:]); err != nil || len(q.entries) != len(p.entries) || q.wall != p.wall {
 			t.Fatalf("%v: %d of %d counters came back", err, len(q.entries), len(p.entries))
 		}

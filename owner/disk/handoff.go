@@ -12,25 +12,25 @@ import (
 
 // HandedOff must be called when another node has taken a partition over, before the table drops it. The
 // new owner has not written those counters yet, so HandedOff copies the ones that this node has not written
-// either. The copies go to disk when the counters would have: with the next round, and before any waiting
+// either. The copies go to disk when the counters would have: with the next checkpoint, and before any waiting
 // answer is sent. HandedOff does not wait for the disk.
 func (d *Disk) HandedOff(partition int) {
 	d.handedOff.Store(true)
 	if !d.Loaded() {
 		return
 	}
-	forRound := copier{disk: d, to: &d.round.copies}
+	forCheckpoint := copier{disk: d, to: &d.checkpoint.copies}
 	forSyncer := copier{disk: d, to: &d.syncer.copies}
 	d.export(partition, owner.Changes{Rule: d.worthWriting()}, func(e *owner.Entry) {
-		forRound.add(e)
+		forCheckpoint.add(e)
 		if waitsForDisk(e.Rule) {
 			forSyncer.add(e)
 		}
 	})
-	if d.round.busy.Load() { // a counter no longer counts as changed when a round has copied it, but not yet synced it
+	if d.checkpoint.busy.Load() { // a counter no longer counts as changed when a checkpoint has copied it, but not yet synced it
 		d.export(partition, owner.Changes{Rule: waitsForDisk, Unchanged: true}, forSyncer.add)
 	}
-	forRound.seal()
+	forCheckpoint.seal()
 	forSyncer.seal()
 	d.syncer.signal()
 }

@@ -71,7 +71,7 @@ func TestAnswerWaitsForACounterThatWasHandedOff(t *testing.T) {
 				n, end := running(t, media)
 				n.charge("a", durable, 10)
 				if duringRound { // it has copied the counter, and crashes before it syncs
-					n.disk.round.busy.Store(true)
+					n.disk.checkpoint.busy.Store(true)
 					n.disk.export(n.where("a").partition, owner.Changes{}, func(*owner.Entry) {})
 				}
 				n.handOff("a")
@@ -96,7 +96,7 @@ func TestOldFilesOutliveAHandoff(t *testing.T) {
 		n.charge("a", long, 10)
 		n.step()
 		n.handOff("a")
-		n.disk.pass.changed = 1 // so many counters change that a pass takes one round
+		n.disk.pass.changed = 1 // so many counters change that a pass takes one checkpoint
 		for range rounds {
 			n.step()
 		}

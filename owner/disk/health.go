@@ -29,7 +29,7 @@ type health struct {
 	at      time.Time
 }
 
-// Failing reports whether a write has failed or was too slow, and no round has succeeded since.
+// Failing reports whether a write has failed or was too slow, and no checkpoint has succeeded since.
 func (d *Disk) Failing() bool {
 	d.health.mu.Lock()
 	defer d.health.mu.Unlock()

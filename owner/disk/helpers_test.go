@@ -80,7 +80,7 @@ func newNode(t testing.TB, dir string, now int64) *node {
 	n.disk = New(Config{
 		DataDir: dir, Node: "a", Boot: "1",
 		Clusters: func() []string { return n.clusters },
-		Table:    n.table, Partitions: partitions, Partition: partitionOf, Place: owner.NewPlace(seed),
+		Table:    n.table, Partitions: partitions, Partition: partitionOf, Seed: owner.NewSharedSeed(seed),
 		Keep: func(p int, at int64, entries []owner.Entry) {
 			names := 0
 			for i := range entries {
@@ -115,7 +115,7 @@ func (n *node) restarted(after time.Duration) *node {
 // kill ends the process: the system gives the lock back.
 func (n *node) kill() { n.disk.close() }
 
-// step is a round.
+// step is a checkpoint.
 func (n *node) step() { n.disk.step(n.t.Context()) }
 
 func (n *node) charge(name string, r *algorithm.Rule, cost int64) limit.Verdict {
@@ -131,7 +131,7 @@ func (n *node) left(name string, r *algorithm.Rule) int64 {
 func (n *node) ask(name string, r *algorithm.Rule, cost int64, mode algorithm.Mode) (v limit.Verdict) {
 	n.t.Helper()
 	c := owner.Call{Charge: algorithm.Charge{Counter: []byte(name), Rule: r, Cost: cost, Mode: mode}}
-	c.ID = n.disk.cfg.Place.ID(c.Counter)
+	c.ID = n.disk.cfg.Seed.ID(c.Counter)
 	c.Partition = partitionOf(c.ID.Hi)
 	if err := n.table.Decide(n.now, &c, &v); err != nil {
 		n.t.Fatal(err)

@@ -77,7 +77,7 @@ func (d *Disk) adoptLeft(ctx context.Context) {
 }
 
 func leftFiles(dir string) (paths []string) {
-	entries, _ := os.ReadDir(dir) // the next round reports the problem
+	entries, _ := os.ReadDir(dir) // the next checkpoint reports the problem
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), leftSuffix) {
 			paths = append(paths, filepath.Join(dir, entry.Name()))

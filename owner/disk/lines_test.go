@@ -12,7 +12,7 @@ import (
 func TestBlocksKeepLines(t *testing.T) {
 	r := rule(t, algorithms[0], 100, time.Hour)
 	state, _ := r.Take(algorithm.State{}, start, 10)
-	p := parser{place: owner.NewPlace(seed)}
+	p := parser{seed: owner.NewSharedSeed(seed)}
 	var b block
 	for _, lines := range [][]owner.Line{{7, 0, 4000}, {0, 0, 0}} {
 		b.reset()

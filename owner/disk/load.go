@@ -143,7 +143,7 @@ func (l *loader) read(ctx context.Context, path string) error {
 }
 
 func (l *loader) work() {
-	p := parser{place: l.cfg.Place, origin: l.origin, rename: l.cfg.Rename}
+	p := parser{seed: l.cfg.Seed, origin: l.origin, rename: l.cfg.Rename}
 	for b := range l.blocks {
 		err := errDamaged
 		if crc32.Checksum(b.body, castagnoli) == b.sum {
@@ -191,7 +191,7 @@ func (l *loader) keep(block *parser) {
 // parser reads blocks, one after the other.
 type parser struct {
 	rename  func(*owner.Entry) bool // may be nil
-	place   *owner.Place
+	seed    *owner.SharedSeed
 	origin  owner.Origin
 	specs   map[string]*algorithm.Rule           // that it has read; nil for a rule that this version cannot read
 	rules   map[algorithm.RuleID]*algorithm.Rule // of the block at hand
@@ -259,7 +259,7 @@ func (p *parser) learn(specs []byte) error {
 func (p *parser) counters(b []byte) error {
 	p.entries, p.renamed = p.entries[:0], false
 	var last *algorithm.Rule
-	seed := p.place.Seed() // one for all, whatever happens meanwhile: see Config.Keep
+	seed := p.seed.Load() // one for all, whatever happens meanwhile: see Config.Keep
 	for len(b) > 0 {
 		var e owner.Entry
 		id, rest, err := owner.CutEntry(b, &e)

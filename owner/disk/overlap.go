@@ -14,25 +14,25 @@ import (
 // follows the old one's log: it asks for a write, reads what was appended, and asks again.
 
 const (
-	claimName   = "node.lock"
-	requestName = "write-requested"
+	nodeLockName = "node.lock"
+	requestName  = "write-requested"
 )
 
-// ErrInUse is the error of [Claim] if another node has the data directory.
+// ErrInUse is the error of [LockDataDir] if another node has the data directory.
 var ErrInUse = errInUse
 
-// Claim reserves a whole data directory until the result is closed. The lock of a Disk would not do, because a node
+// LockDataDir reserves a whole data directory until the result is closed. The lock of a Disk would not do, because a node
 // writes other files before and after its counters.
-func Claim(dataDir string) (io.Closer, error) {
-	claim, err := lock(filepath.Join(dataDir, claimName))
+func LockDataDir(dataDir string) (io.Closer, error) {
+	held, err := lock(filepath.Join(dataDir, nodeLockName))
 	if err != nil {
 		return nil, err
 	}
 	if InUse(dataDir) { // by a member of a cluster, or by version 0.8.0
-		claim.Close()
+		held.Close()
 		return nil, errInUse
 	}
-	return claim, nil
+	return held, nil
 }
 
 // AnswerFollowers takes over the counters of followers that have stopped. It also writes all changed counters, including
@@ -67,7 +67,7 @@ func (d *Disk) Follow() *Follower {
 
 // Ask asks the other process to write its changed counters.
 func (f *Follower) Ask() {
-	_ = os.WriteFile(f.requestPath(), nil, 0o600) // without a request, the regular rounds still arrive
+	_ = os.WriteFile(f.requestPath(), nil, 0o600) // without a request, the regular checkpoints still arrive
 }
 
 // IsAnswered reports whether the other process has written since Ask.

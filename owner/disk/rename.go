@@ -12,7 +12,8 @@ import (
 )
 
 // renameInFile replaces a file by one that has the same counters under their current names, because an old name may have
-// a credential. The rounds would replace the file too, but a node that stops soon has to keep the files that it has read.
+// a credential. The checkpoints would replace the file too, but a node that stops soon has to keep the files that it
+// has read.
 func (d *Disk) renameInFile(path string) {
 	content, err := os.ReadFile(path)
 	if err == nil {
@@ -34,7 +35,7 @@ func (d *Disk) writeRenamed(file io.Writer, content []byte) error {
 	if _, err := file.Write(h.encode()); err != nil {
 		return err
 	}
-	p := parser{place: d.cfg.Place, rename: d.cfg.Rename}
+	p := parser{seed: d.cfg.Seed, rename: d.cfg.Rename}
 	for {
 		body, sum, err := r.block(nil)
 		if err != nil {

@@ -18,23 +18,23 @@ const (
 	// blockAge is how old a block may become before it is written: all its counters are
 	// taken to be as old as the time in it, which errs to denying.
 	blockAge = int64(50 * time.Millisecond)
-	// handOver is within how many rounds of this node every other has had one of its own.
+	// handOver is within how many checkpoints of this node every other has had one of its own.
 	handOver = 3
 )
 
 // pass is how far all counters have been written since the oldest file that is still needed.
 type pass struct {
-	first   uint64  // the number of its first file; those before go when it is done
-	next    int     // the partition to write as a whole next
-	done    float64 // the part of all partitions that may have been written by now
-	changed float64 // the part of all counters that the last round wrote because they had changed
-	rounds  int     // that it has had
-	later   bool    // it is not the first since the start
-	linger  int     // for how many more rounds the older files may have the only copy of a partition that was handed off
+	first       uint64  // the number of its first file; those before go when it is done
+	next        int     // the partition to write as a whole next
+	done        float64 // the part of all partitions that may have been written by now
+	changed     float64 // the part of all counters that the last checkpoint wrote because they had changed
+	checkpoints int     // that it has had
+	later       bool    // it is not the first since the start
+	linger      int     // for how many more checkpoints the older files may have the only copy of a partition that was handed off
 }
 
-// upTo is up to which partition the next round writes all counters. The more has changed, the
-// more they are, so that the files do not outgrow what is in them. The first round has to write
+// upTo is up to which partition the next checkpoint writes all counters. The more has changed, the
+// more they are, so that the files do not outgrow what is in them. The first checkpoint has to write
 // nearly all in any case: to the table, what was read or taken over has changed.
 func (p *pass) upTo(partitions int) int {
 	if !p.later {
@@ -44,8 +44,8 @@ func (p *pass) upTo(partitions int) int {
 	return min(int(done*float64(partitions)+1e-9), partitions)
 }
 
-// round is what one round works with.
-type round struct {
+// checkpoint is what one checkpoint works with.
+type checkpoint struct {
 	entries  []owner.Entry
 	block    block
 	began    int64        // the block's first counter was copied
@@ -56,7 +56,7 @@ type round struct {
 	changed  int          // of them, those that the pass would not have written now
 	total    int64        // bytes in all
 
-	busy   atomic.Bool // a round is in progress
+	busy   atomic.Bool // a checkpoint is in progress
 	copies blockQueue  // of counters that were handed off
 }
 
@@ -65,14 +65,14 @@ type written struct {
 	id        owner.ID
 }
 
-// write is one round. It goes on with the pass up to that partition. Of all counters it
+// write is one checkpoint. It goes on with the pass up to that partition. Of all counters it
 // writes those under rules for which may is true; nil means all.
 func (d *Disk) write(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
 	began := time.Now()
 	if err := d.persist(ctx, upTo, may); err != nil {
 		return err
 	}
-	r := &d.round
+	r := &d.checkpoint
 	synced := int(d.syncer.wrote.counters.Swap(0))
 	r.changed += synced
 	r.counters += synced
@@ -83,9 +83,9 @@ func (d *Disk) write(ctx context.Context, upTo int, may func(*algorithm.Rule) bo
 	return nil
 }
 
-// persist writes and syncs the counters of a round, without advancing the pass.
+// persist writes and syncs the counters of a checkpoint, without advancing the pass.
 func (d *Disk) persist(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
-	r := &d.round
+	r := &d.checkpoint
 	r.counters, r.changed, r.total = 0, 0, 0
 	r.busy.Store(true)
 	defer r.busy.Store(false)
@@ -107,14 +107,14 @@ func (d *Disk) persist(ctx context.Context, upTo int, may func(*algorithm.Rule) 
 
 // writeCopies writes the counters that HandedOff has copied.
 func (d *Disk) writeCopies() error {
-	bytes, err := d.round.copies.writeTo(&d.log)
-	d.round.total += bytes
+	bytes, err := d.checkpoint.copies.writeTo(&d.log)
+	d.checkpoint.total += bytes
 	return err
 }
 
 // writeAll writes what has changed, and of the partitions up to that one all.
 func (d *Disk) writeAll(ctx context.Context, upTo int, may func(*algorithm.Rule) bool) error {
-	r := &d.round
+	r := &d.checkpoint
 	defer func() { clear(r.entries[:cap(r.entries)]) }() // the names in them keep segments alive
 	for p := range d.cfg.Partitions {
 		which := owner.Changes{Rule: may, Unchanged: d.pass.next <= p && p < upTo}
@@ -140,7 +140,7 @@ func (d *Disk) writeAll(ctx context.Context, upTo int, may func(*algorithm.Rule)
 // waits for the last of a partition if it can: a table that gets all at once, and so knows how
 // many they are, takes them several times as fast.
 func (d *Disk) add(partition int, now int64, last bool) error {
-	r := &d.round
+	r := &d.checkpoint
 	if r.block.empty() {
 		r.began = now
 	}
@@ -159,7 +159,7 @@ func (d *Disk) add(partition int, now int64, last bool) error {
 }
 
 func (d *Disk) flush() error {
-	r := &d.round
+	r := &d.checkpoint
 	if r.block.empty() {
 		return nil
 	}
@@ -176,7 +176,7 @@ func (d *Disk) sync() error {
 	if err := d.log.sync(); err != nil {
 		return err
 	}
-	r := &d.round
+	r := &d.checkpoint
 	r.counters += len(r.unsynced)
 	r.total += r.bytes
 	r.settled()
@@ -184,14 +184,14 @@ func (d *Disk) sync() error {
 }
 
 // settled notes that the fate of what was written is known.
-func (r *round) settled() {
+func (r *checkpoint) settled() {
 	r.unsynced, r.bytes = r.unsynced[:0], 0
 	r.open.Store(0)
 }
 
-// takeBack has the next round write again what is not on disk for certain.
+// takeBack has the next checkpoint write again what is not on disk for certain.
 func (d *Disk) takeBack() {
-	r := &d.round
+	r := &d.checkpoint
 	var ids []owner.ID
 	for i, w := range r.unsynced {
 		ids = append(ids, w.id)
@@ -204,7 +204,7 @@ func (d *Disk) takeBack() {
 	r.settled()
 }
 
-// advance notes that a round is on disk. With the last of a pass, older files have become
+// advance notes that a checkpoint is on disk. With the last of a pass, older files have become
 // needless.
 func (d *Disk) advance(upTo int) {
 	p := &d.pass
@@ -214,13 +214,13 @@ func (d *Disk) advance(upTo int) {
 		p.linger = handOver
 	}
 	p.next = upTo
-	p.rounds++
+	p.checkpoints++
 	p.done = max(p.done+float64(every)/float64(passTime), float64(upTo)/float64(d.cfg.Partitions))
 	p.changed = 0
 	if counters := d.cfg.Table.Stats().Counters; counters > 0 {
-		p.changed = float64(d.round.changed) / float64(counters)
+		p.changed = float64(d.checkpoint.changed) / float64(counters)
 	}
-	if upTo < d.cfg.Partitions || p.linger > 0 || d.keepsOldFiles() || !p.later && p.rounds < handOver && d.gaveAway() {
+	if upTo < d.cfg.Partitions || p.linger > 0 || d.keepsOldFiles() || !p.later && p.checkpoints < handOver && d.gaveAway() {
 		return
 	}
 	if err := removeBefore(d.dir, p.first); err != nil {

@@ -187,7 +187,7 @@ func TestBriefCounters(t *testing.T) {
 }
 
 // An answer that has waited for the disk is true for ever, also of a counter that ends soon: the
-// file that has it goes, and rounds write it again.
+// file that has it goes, and checkpoints write it again.
 func TestBriefCounterThatWasSynced(t *testing.T) {
 	r, err := algorithm.NewRule(limit.Spec{Algorithm: limit.FixedWindow, Limit: 10, Window: time.Minute, Durability: limit.DurabilityDisk})
 	if err != nil {

@@ -118,7 +118,7 @@ func TestAnotherSecret(t *testing.T) {
 	n.step()
 	n.kill()
 	n = newNode(t, n.dir, start)
-	n.disk.cfg.Place.Set(seed + 1)
+	n.disk.cfg.Seed.Set(seed + 1)
 	n.disk.Load(t.Context())
 	if c := n.table.Stats().Counters; c != 200 {
 		t.Errorf("%d counters; want 200", c)
@@ -179,7 +179,7 @@ func TestReload(t *testing.T) {
 		n.table.SetPhase(p, owner.None)
 		n.table.SetPhase(p, owner.Holding)
 	}
-	n.disk.cfg.Place.Set(seed + 1)
+	n.disk.cfg.Seed.Set(seed + 1)
 	n.disk.Reload(t.Context())
 	for i := range 200 {
 		if left := n.left(client(i), long); left != 90 {

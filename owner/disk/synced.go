@@ -14,11 +14,11 @@ import (
 )
 
 // mostWait is how long an answer waits for the disk. One that takes longer is given up until a
-// round succeeds, or each check would take that long.
+// checkpoint succeeds, or each check would take that long.
 const mostWait = 400 * time.Millisecond
 
 // syncer writes single counters for whose answers somebody waits, as many at once as come
-// while the disk is busy. It has a file of its own, so that neither it nor a round takes back
+// while the disk is busy. It has a file of its own, so that neither it nor a checkpoint takes back
 // what the other has written.
 type syncer struct {
 	disk    *Disk
@@ -28,7 +28,7 @@ type syncer struct {
 	renew   atomic.Bool // a pass has begun, and what is written from now on outlives the files before
 	wake    chan struct{}
 	started chan struct{}                          // closed once run accepts waiters
-	wrote   struct{ counters, bytes atomic.Int64 } // since the last round, which reports them
+	wrote   struct{ counters, bytes atomic.Int64 } // since the last checkpoint, which reports them
 
 	mu      sync.Mutex
 	opened  bool // else nobody waits
@@ -118,7 +118,7 @@ func (s *syncer) step() {
 	s.mu.Lock()
 	s.writing, s.waiting = s.waiting, nil
 	if !s.opened {
-		s.copies.remove(len(s.copies.peek())) // nobody waits, and the next round has its own copies
+		s.copies.remove(len(s.copies.peek())) // nobody waits, and the next checkpoint has its own copies
 	}
 	if len(s.writing) == 0 && len(s.copies.peek()) == 0 {
 		s.mu.Unlock()

@@ -73,7 +73,7 @@ func TestSynced(t *testing.T) {
 }
 
 // A disk that does not answer holds nobody up for longer than 400 ms, and later ones not at
-// all, until a round has succeeded.
+// all, until a checkpoint has succeeded.
 func TestSyncedOnASlowDisk(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		long := rule(t, limit.FixedWindow, 100, 1000*time.Hour)
@@ -116,7 +116,7 @@ func TestSyncedOnASlowDisk(t *testing.T) {
 	})
 }
 
-// While a write that was given up still hangs, rounds that succeed have nobody wait behind it.
+// While a write that was given up still hangs, checkpoints that succeed have nobody wait behind it.
 func TestSyncedBehindAHangingWrite(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		long := rule(t, limit.FixedWindow, 100, 1000*time.Hour)
@@ -228,7 +228,7 @@ func TestIdleSyncerClosesItsFileAfterAPass(t *testing.T) {
 		if written.Load() != 1 {
 			t.Fatal("the syncer has written no file")
 		}
-		time.Sleep(every) // the first pass has one round
+		time.Sleep(every) // the first pass has one checkpoint
 		synctest.Wait()
 		if n.disk.syncer.log.file != nil {
 			t.Error("the syncer's file is still open")

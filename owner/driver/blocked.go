@@ -26,7 +26,7 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if slack < 0 || !d.core.Blocked(c.Partition, c.ID, c.Cost, slack) {
 		return false
 	}
-	// A denial needs no replica. But a region whose own share is used up may still have borrowed units.
+	// A denial needs no replica. But a region whose own part is used up may still have borrowed units.
 	return c.Rule.IsPart() || !d.cfg.Table.Refuses(now, c, new(limit.Verdict))
 }
 

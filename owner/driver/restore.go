@@ -42,7 +42,7 @@ func (d *Driver) Restore(ctx context.Context, entries []owner.Entry, locate func
 
 // restorePartition merges counters, and queues them for the replica like charges. The caller holds mu.
 func (d *Driver) restorePartition(now int64, p int, entries []owner.Entry, r *restoring) error {
-	if d.core.Partition(p).Phase != owner.Holding || !d.cfg.Table.Places(entries[0].ID, entries[0].Name) {
+	if d.core.Partition(p).Phase != owner.Holding || !d.cfg.Table.IsCurrentID(entries[0].ID, entries[0].Name) {
 		return owner.ErrNotHolder
 	}
 	err := d.cfg.Table.Import(p, now, entries)

@@ -87,7 +87,7 @@ func TestOnlyChecksGetTheWholeSlack(t *testing.T) {
 				})
 				c.Mode, c.Cost = tt.mode, tt.cost
 				if tt.mode == algorithm.Settle {
-					c.Hold = algorithm.HoldRef{Kind: algorithm.Exact, Holder: 1, Serial: 1}
+					c.Hold = algorithm.HoldRef{Kind: algorithm.Exact, Requester: 1, Serial: 1}
 				}
 				if waits := waitsForStandby(t, a, c); waits != tt.waits {
 					t.Errorf("the answer waits: %v, want %v", waits, tt.waits)

@@ -5,23 +5,23 @@ import "time"
 const (
 	stuckAfter = 5 * time.Second
 	stuckAgain = time.Minute
-	stuckLook  = time.Second // it looks at all partitions
+	stuckEvery = time.Second // it looks at all partitions
 )
 
 // stuck notices that partitions are missing and no counters arrive. A member whose peer port cannot be
 // reached holds up handoffs for as long as gossip shows it, so the operator must be told which member it is.
 type stuck struct {
-	look  int64 // when to look next
+	next  int64 // when to check next
 	since int64 // when it first looked and some were missing; 0: none are
 	told  int64 // when it last said so; 0: not yet
 }
 
 // note is called at every tick, under the driver's lock.
 func (s *stuck) note(d *Driver, now int64) {
-	if now < s.look {
+	if now < s.next {
 		return
 	}
-	s.look = now + int64(stuckLook)
+	s.next = now + int64(stuckEvery)
 	missing := d.incoming()
 	switch {
 	case missing == 0 || d.core.Fenced():

@@ -88,7 +88,7 @@ func TestASlowHandoffIsNotStuck(t *testing.T) {
 		})
 		m.gossip()
 		b.become(membership.Serving)
-		time.Sleep(stuckAfter + 2*stuckLook)
+		time.Sleep(stuckAfter + 2*stuckEvery)
 		if b.Serving() || b.table.Stats().Holding == 0 {
 			t.Fatal("the handoff is not in progress")
 		}

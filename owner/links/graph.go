@@ -6,16 +6,16 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// A graph is the cluster's links according to the current reports. It numbers the members by their order.
+// A graph is the cluster's links according to the current notices. It numbers the members by their order.
 type graph struct {
 	members []Member
 	index   map[membership.NodeID]int
-	// names[a][b] is true if a reports its link to b. The row is nil if a has no report.
+	// names[a][b] is true if a reports its link to b. The row is nil if a has no notice.
 	names     [][]bool
 	withdrawn []bool
 }
 
-func newGraph(members []Member, reports []Report) *graph {
+func newGraph(members []Member, notices []Notice) *graph {
 	g := &graph{
 		members:   members,
 		index:     make(map[membership.NodeID]int, len(members)),
@@ -25,7 +25,7 @@ func newGraph(members []Member, reports []Report) *graph {
 	for i, m := range members {
 		g.index[m.ID] = i
 	}
-	for _, r := range reports {
+	for _, r := range notices {
 		from := g.index[r.Node]
 		g.withdrawn[from] = r.Withdrawn
 		g.names[from] = make([]bool, len(members))

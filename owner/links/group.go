@@ -3,7 +3,7 @@ package links
 import "slices"
 
 // A groupSearch looks for the largest group of owners that can all reach each other. Nodes that have the same
-// reports find the same group, so they need no vote.
+// notices find the same group, so they need no vote.
 type groupSearch struct {
 	owners  []int
 	apart   func(a, b int) bool // the link between the two is broken

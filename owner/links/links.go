@@ -2,7 +2,7 @@
 // about them.
 //
 // Suppose that nodes a and b cannot reach each other, but both reach c. Each end of the link notices that its
-// probes get no answer, and reports the link to the other nodes. From these reports, every node works out:
+// probes get no answer, and reports the link to the other nodes. From these notices, every node works out:
 //
 //   - A route around the link. Messages between a and b go through c, so handoffs and replication keep working.
 //   - Which owners must withdraw from the ring, so that the rest can all reach each other. Here a or b
@@ -88,22 +88,22 @@ type link struct {
 // A Table is what one node knows about links. In a healthy cluster it is empty, except during a test.
 type Table struct {
 	links      map[membership.NodeID]*link
-	reports    reports
+	notices    notices
 	withdrawal withdrawal
-	turn       int  // of the members that get the reports
+	turn       int  // of the members that get the notices
 	busy       bool // see Busy
 }
 
 // NewTable returns a table in which all links work. If this node is cut off together with others, it keeps its
 // partitions for most of splitWait, and withdraws before the majority takes them over.
 func NewTable(splitWait time.Duration) *Table {
-	t := &Table{links: map[membership.NodeID]*link{}, reports: reports{}}
+	t := &Table{links: map[membership.NodeID]*link{}, notices: notices{}}
 	t.withdrawal.minorityBeats = int(9 * splitWait / time.Second)
 	return t
 }
 
 // Empty reports whether Beat has nothing to do.
-func (t *Table) Empty() bool { return len(t.links) == 0 && len(t.reports) == 0 && !t.withdrawal.active }
+func (t *Table) Empty() bool { return len(t.links) == 0 && len(t.notices) == 0 && !t.withdrawal.active }
 
 // Busy reports whether the table is counting beats, so that none may be skipped.
 func (t *Table) Busy() bool { return t.busy }
@@ -125,7 +125,7 @@ func (t *Table) Verified(now int64, id membership.NodeID) bool {
 // Forget deletes what is known about a member, whose process has ended.
 func (t *Table) Forget(id membership.NodeID) {
 	delete(t.links, id)
-	delete(t.reports, id)
+	delete(t.notices, id)
 }
 
 // Heard records a message that came directly from a member. It reports whether the link should get a probe at
@@ -205,8 +205,8 @@ func (t *Table) CutOff(id membership.NodeID) bool {
 type Plan struct {
 	Probes        []membership.NodeID // the members that get a direct probe
 	RelayedProbes []membership.NodeID // the members that get a probe along their Route
-	Reports       []Report
-	Recipients    []membership.NodeID // of the reports
+	Notices       []Notice
+	Recipients    []membership.NodeID // of the notices
 }
 
 // Beat advances the table by one beat. The members are sorted by ID and include self. A node that is short
@@ -229,10 +229,10 @@ func (t *Table) Beat(now int64, self Member, members []Member, patience int) Pla
 			brokenLinks = append(brokenLinks, m)
 		}
 	}
-	t.reports.putOwn(now, self, brokenLinks, t.withdrawal.active)
-	plan.Reports = t.reports.current(now, members)
-	if len(plan.Reports) > 0 {
-		g := newGraph(members, plan.Reports)
+	t.notices.putOwn(now, self, brokenLinks, t.withdrawal.active)
+	plan.Notices = t.notices.current(now, members)
+	if len(plan.Notices) > 0 {
+		g := newGraph(members, plan.Notices)
 		plan.RelayedProbes = t.reroute(now, g.routesFrom(self.ID), brokenLinks, patience)
 		plan.Recipients = t.chooseRecipients(self, members)
 		t.reviewWithdrawal(now, self, g, patience)
@@ -249,7 +249,7 @@ func (t *Table) expire(now int64, members []Member) {
 			delete(t.links, id)
 		}
 	}
-	t.reports.expire(now)
+	t.notices.expire(now)
 }
 
 // dormant reports whether the link needs no more probes, because nothing suggests that the member is alive.
@@ -275,7 +275,7 @@ func (l *link) beat(patience int) (probe bool) {
 func (t *Table) reroute(now int64, routes map[membership.NodeID][]membership.NodeID, brokenLinks []Member, patience int) (probes []membership.NodeID) {
 	for _, m := range brokenLinks {
 		l, route := t.links[m.ID], routes[m.ID]
-		mayLive := !m.Dead || m.Shown || t.Reporting(now, m.ID)
+		mayLive := !m.Dead || m.Shown || t.HasNotice(now, m.ID)
 		if route != nil && mayLive && (!slices.Equal(route, l.route) || l.beats%suspectProbeBeats == 0) {
 			probes = append(probes, m.ID)
 		}
@@ -325,7 +325,7 @@ func (t *Table) ignoreLost(members []Member) {
 	}
 }
 
-// recipientsPerBeat is how many members get the reports at each beat. They pass the reports on.
+// recipientsPerBeat is how many members get the notices at each beat. They pass the notices on.
 const recipientsPerBeat = 2
 
 func (t *Table) chooseRecipients(self Member, members []Member) (ids []membership.NodeID) {

@@ -109,7 +109,7 @@ func (n *network) beat(self *Member) {
 		}
 	}
 	for _, id := range plan.Recipients {
-		for _, report := range plan.Reports {
+		for _, report := range plan.Notices {
 			if report.Node != id && n.works(self.ID, id) {
 				n.tables[id].Learn(n.now, report)
 			}

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// withdrawBeats is how long an owner must be outside the largest group before it withdraws. The reports
+	// withdrawBeats is how long an owner must be outside the largest group before it withdraws. The notices
 	// about one fault are complete by then.
 	withdrawBeats = 30
 	// returnBeats is how long it must be inside the group before it returns. That time doubles whenever the
@@ -102,7 +102,7 @@ func (t *Table) willingOwners(g *graph) (owners []int, lost int) {
 
 // newGroupSearch prepares a search in which a link counts as broken only if both ends report it, and a route leads
 // around it. Otherwise the other end may be frozen or beyond a network partition, and this node must keep its
-// counters. With trustOwn, this node's own report is enough.
+// counters. With trustOwn, this node's own notice is enough.
 func (t *Table) newGroupSearch(g *graph, self Member, owners []int, trustOwn bool) groupSearch {
 	me := g.index[self.ID]
 	apart := func(a, b int) bool {

@@ -273,7 +273,7 @@ func TestASilentJoinerIsNotAwaited(t *testing.T) {
 		if answers > 0 {
 			p.want(owner.Acquiring, owned(t, "a", "b")...)
 			for range 4 {
-				p.hear("b", &Links{Reports: []LinkReport{{Node: "b", Boot: 1, At: p.now, Broken: []membership.NodeID{"c"}}}})
+				p.hear("b", &Links{Notices: []LinkNotice{{Node: "b", Boot: 1, At: p.now, Broken: []membership.NodeID{"c"}}}})
 				p.passWith(800*time.Millisecond, "b")
 			}
 		}

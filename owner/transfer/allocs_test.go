@@ -19,9 +19,9 @@ type standbyShell struct {
 }
 
 func (s *standbyShell) Send(_ membership.NodeID, m Message) {
-	s.confirmation.Receipts = s.confirmation.Receipts[:0]
+	s.confirmation.Confirmations = s.confirmation.Confirmations[:0]
 	for _, b := range m.(*Replicate).Batches {
-		s.confirmation.Receipts = append(s.confirmation.Receipts, Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
+		s.confirmation.Confirmations = append(s.confirmation.Confirmations, Confirmation{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
 	}
 }
 

@@ -101,7 +101,7 @@ func TestClearedRepliesGo(t *testing.T) {
 	}
 }
 
-// released returns the replies that a receipt lets go.
+// released returns the replies that a confirmation lets go.
 func (l *backlog) released(number uint64) (replies []Reply) {
 	l.acked(number, func(r Reply) { replies = append(replies, r) })
 	return replies

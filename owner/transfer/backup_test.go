@@ -58,7 +58,7 @@ func TestAQueuedBackupIsNotMarkedComplete(t *testing.T) {
 				if b.Completes {
 					t.Errorf("the backup of partition %d is marked complete", b.Partition)
 				}
-				reply.Receipts = append(reply.Receipts, Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
+				reply.Confirmations = append(reply.Confirmations, Confirmation{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
 			}
 		}
 		p.hear("b", reply)

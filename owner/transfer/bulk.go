@@ -21,7 +21,7 @@ const (
 	maxLoad = chunksAtOnce * partitionsPerChunk
 )
 
-// load returns the share of maxLoad that the copy of a partition with so many counters takes.
+// load returns how much of maxLoad the copy of a partition with so many counters takes.
 func (c *Core) load(counters int) int {
 	return min(1+counters*partitionsPerChunk/c.cfg.Chunk, partitionsPerChunk)
 }

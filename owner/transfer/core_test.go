@@ -549,7 +549,7 @@ func TestNonsenseDoesNoHarm(t *testing.T) {
 			&Acquire{Asks: []Ask{{Partition: i}}}, &AcquireReply{Answers: []Answer{{Partition: i}}},
 			&Ack{[]Release{{Partition: i}}}, &Nack{[]Release{{Partition: i}}},
 			&Offer{Releases: []Release{{Partition: i, Boot: 1}}, Replicas: []int{i}, Disks: []int{i}},
-			&Replicate{Batches: []Batch{{Partition: i}}}, &ReplicateReply{[]Receipt{{Partition: i}}}, &Drop{Partitions: []int{i}},
+			&Replicate{Batches: []Batch{{Partition: i}}}, &ReplicateReply{[]Confirmation{{Partition: i}}}, &Drop{Partitions: []int{i}},
 			&HeartbeatReply{At: p.now + 1},
 		} {
 			p.hear("b", m)

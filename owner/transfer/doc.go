@@ -45,7 +45,7 @@
 //	pending    the partitions whose ledgers have something to send
 //	placement  which node gets a partition's replica, and which node substitutes for it
 //	youth      a new owner prefers older nodes for its replicas
-//	replicate  the holder's side: batches and their receipts
+//	replicate  the holder's side: batches and their confirmations
 //	stall      nodes that do not confirm batches
 //	refusal    nodes that refuse batches
 //	snapshot   the counters that a standby lacks, a few partitions at a time

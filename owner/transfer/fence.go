@@ -104,8 +104,8 @@ func (c *Core) open() {
 		c.view.members[i].missed = 0
 	}
 	if c.congested() {
-		// A new record preempts a report of this node's death, but makes work for every member.
-		// If there is such a report, the answers to Acquire bring it, and this node refutes it.
+		// A new record preempts news of this node's death, but makes work for every member.
+		// If there is such news, the answers to Acquire bring it, and this node refutes it.
 		c.changed = true
 		return
 	}

@@ -241,7 +241,7 @@ func TestLongLogsAreCut(t *testing.T) {
 					seen[e.ID] = true
 					stamps += len(e.State.Log)
 				}
-				back.Receipts = append(back.Receipts, Receipt{Partition: c.Partition, Stream: c.Stream, Number: c.Number})
+				back.Confirmations = append(back.Confirmations, Confirmation{Partition: c.Partition, Stream: c.Stream, Number: c.Number})
 			}
 			if stamps > exportAtOnce*600 {
 				t.Errorf("%d stamps in a message", stamps)

@@ -267,7 +267,7 @@ func (c *Core) handleHeartbeatReply(from membership.NodeID, boot membership.Boot
 // unreached reports whether a member is joining and does not answer, although gossip shows it.
 // Its counters are merged once it can be reached.
 func (c *Core) unreached(m *member) bool {
-	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace && !c.reportsLinks(m)
+	return m.State == membership.Joining && m.missed >= missesToGiveUp && c.now-m.awaited >= joinerGrace && !c.hasLinkNotice(m)
 }
 
 // heartbeatCycle returns the time in which a node exchanges a heartbeat with every member.

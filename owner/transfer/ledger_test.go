@@ -21,7 +21,7 @@ func (p *peer) confirm(id membership.NodeID) (copies []Batch) {
 	for _, m := range said[*Replicate](p, id) {
 		back := &ReplicateReply{}
 		for _, c := range m.Batches {
-			back.Receipts = append(back.Receipts, Receipt{Partition: c.Partition, Stream: c.Stream, Number: c.Number})
+			back.Confirmations = append(back.Confirmations, Confirmation{Partition: c.Partition, Stream: c.Stream, Number: c.Number})
 		}
 		copies = append(copies, m.Batches...)
 		p.hear(id, back)

@@ -9,8 +9,8 @@ const (
 	// unseenFor is how long others may speak of a member that gossip does not show
 	// and that says nothing to this node. Gossip shows who lives long before: it has
 	// all members from the moment it joins.
-	unseenFor  = 5_000 * ms
-	unseenLook = 1_000 * ms
+	unseenFor   = 5_000 * ms
+	unseenEvery = 1_000 * ms
 )
 
 // RecordOf is what gossip says of a member.
@@ -55,7 +55,7 @@ func (c *Core) outlivesGossip(shown membership.Member) bool {
 	if m == nil || m.Stopped || m.State == membership.Draining || m.gone(c.now) {
 		return false
 	}
-	return c.reportsLinks(m) || !c.links.Broken(m.ID) && c.now-m.heard < FenceAfter
+	return c.hasLinkNotice(m) || !c.links.Broken(m.ID) && c.now-m.heard < FenceAfter
 }
 
 // vanished is the record of a member that gossip does not show any more. If the
@@ -92,8 +92,8 @@ func (c *Core) declareUnseen() {
 	if c.now < c.unseenAt {
 		return
 	}
-	stoodStill := c.now-c.unseenAt > unseenLook // then it means nothing that a member was not seen
-	c.unseenAt = c.now + unseenLook
+	stoodStill := c.now-c.unseenAt > unseenEvery // then it means nothing that a member was not seen
+	c.unseenAt = c.now + unseenEvery
 	var dead []Record
 	for i := range c.view.members {
 		m := &c.view.members[i]
@@ -136,7 +136,7 @@ func (c *Core) Refused(now int64, id membership.NodeID) {
 	if m != nil && id != c.cfg.Self.ID && !c.links.Relayed(now, id) {
 		if !m.gone(now) {
 			c.changed = true
-			c.reportRefusal(id)
+			c.spreadRefusal(id)
 			c.suspectLink(m)
 		}
 		m.refused, m.presumedCrashed = max(m.refused, now+refusedFor), true
@@ -180,15 +180,15 @@ func (c *Core) tellAll() {
 	}
 }
 
-// reportRefusal tells everybody which process has refused a connection.
-func (c *Core) reportRefusal(by membership.NodeID) {
-	report := &Members{Refusing: []membership.NodeID{by}}
+// spreadRefusal tells everybody which process has refused a connection.
+func (c *Core) spreadRefusal(by membership.NodeID) {
+	news := &Members{Refusing: []membership.NodeID{by}}
 	if !c.large() { // every node tells every other node, so the records would add up to N³
-		report.Records = c.view.list(c.now)
+		news.Records = c.view.list(c.now)
 	}
 	for i := range c.view.members {
 		if m := &c.view.members[i]; m.ID != by && m.ID != c.cfg.Self.ID && !m.gone(c.now) {
-			c.send(m.ID, report)
+			c.send(m.ID, news)
 		}
 	}
 }

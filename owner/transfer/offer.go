@@ -18,7 +18,7 @@ func (c *Core) offer() {
 	if !c.mayOffer() {
 		return
 	}
-	c.offerRound = offerRound{at: c.now}
+	c.lastOffers = sentOffers{at: c.now}
 	if !joining {
 		c.offerReplicas()
 	}
@@ -33,7 +33,7 @@ func (c *Core) offer() {
 }
 
 // allInPlace reports whether this node has no counters that an owner lacks. The next offers can then skip
-// their look at every partition.
+// their scan of all partitions.
 func (c *Core) allInPlace() bool {
 	for p := range c.parts {
 		pt := &c.parts[p]
@@ -62,7 +62,7 @@ func (c *Core) offerTo(p int) membership.NodeID {
 	pt := &c.parts[p]
 	owns := c.view.owner(p)
 	switch {
-	case pt.phase == owner.Released && !c.unclaimed(pt):
+	case pt.phase == owner.Released && !c.lacksRecipient(pt):
 		return pt.release.to
 	case (pt.phase == owner.Holding || pt.phase == owner.Released) && owns != c.cfg.Self.ID:
 		return owns

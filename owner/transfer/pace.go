@@ -38,24 +38,24 @@ func (c *Core) nextOffer() int64 {
 	return next
 }
 
-// An offerRound describes the latest round of offers.
-type offerRound struct {
+// sentOffers describes the offers that were last sent together.
+type sentOffers struct {
 	at   int64
 	cost recovery.Cost
 }
 
-// mayOffer reports whether the budget covers another round of offers like the latest round. Offers can wait for the budget,
+// mayOffer reports whether the budget covers as many offers as last time. Offers can wait for the budget,
 // because a new owner asks for its partitions without an offer. They are made once a second in any case, since only an
 // offer repairs a lost Ack.
 func (c *Core) mayOffer() bool {
-	return c.cfg.Budget.Available(c.now) > c.offerRound.cost || c.now-c.offerRound.at >= longestAskPause
+	return c.cfg.Budget.Available(c.now) > c.lastOffers.cost || c.now-c.lastOffers.at >= longestAskPause
 }
 
 // payForOffers charges the budget for offers, but never overdraws it. Otherwise the offers that are made in any case
 // could keep the budget overdrawn for ever.
 func (c *Core) payForOffers(messages int) {
 	cost := recovery.Cost(messages) * recovery.Message
-	c.offerRound.cost += cost
+	c.lastOffers.cost += cost
 	c.cfg.Budget.SpendAvailable(c.now, cost)
 }
 

@@ -61,7 +61,7 @@ func (p *peer) converse(d time.Duration, answering ...membership.NodeID) traffic
 			case *Replicate:
 				receipts := &ReplicateReply{}
 				for _, b := range m.Batches {
-					receipts.Receipts = append(receipts.Receipts, Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
+					receipts.Confirmations = append(receipts.Confirmations, Confirmation{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
 				}
 				reply = receipts
 			}

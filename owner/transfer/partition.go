@@ -57,7 +57,7 @@ func (c *Core) review(p int) {
 		}
 		c.appoint(p)
 	case owner.Released:
-		if c.owns(p) && c.unclaimed(pt) {
+		if c.owns(p) && c.lacksRecipient(pt) {
 			c.acquire(p)
 		}
 	}

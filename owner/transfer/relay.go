@@ -82,16 +82,16 @@ func (c *Core) handleProbeReply(from membership.NodeID, boot membership.BootID, 
 	}
 }
 
-// handleLinks takes reports of broken links. If a report names a member, this node tests its own link to that member.
+// handleLinks takes notices of broken links. If a notice names a member, this node tests its own link to that member.
 func (c *Core) handleLinks(m *Links) {
-	for _, report := range m.Reports {
-		reporter := c.view.find(report.Node)
-		if reporter == nil || reporter.Boot != report.Boot || reporter.ID == c.cfg.Self.ID {
+	for _, notice := range m.Notices {
+		sender := c.view.find(notice.Node)
+		if sender == nil || sender.Boot != notice.Boot || sender.ID == c.cfg.Self.ID {
 			continue
 		}
-		for _, id := range c.links.Learn(c.now, report) {
+		for _, id := range c.links.Learn(c.now, notice) {
 			if id == c.cfg.Self.ID {
-				id = reporter.ID
+				id = sender.ID
 			}
 			c.verifyLink(id)
 		}
@@ -112,9 +112,9 @@ func (c *Core) verifyLink(id membership.NodeID) {
 	}
 }
 
-// reportsLinks reports whether a member has broken links, but is alive and connected to this node.
-func (c *Core) reportsLinks(m *member) bool {
-	return !c.links.Unreachable(m.ID) && c.links.Reporting(c.now, m.ID)
+// hasLinkNotice reports whether a member has broken links, but is alive and connected to this node.
+func (c *Core) hasLinkNotice(m *member) bool {
+	return !c.links.Unreachable(m.ID) && c.links.HasNotice(c.now, m.ID)
 }
 
 func (c *Core) markOverdue(id membership.NodeID) {
@@ -169,7 +169,7 @@ func (c *Core) watchLinks() {
 		c.verifyLink(route[1])
 	}
 	for _, id := range plan.Recipients {
-		c.sendDirectly(id, &Links{Reports: plan.Reports})
+		c.sendDirectly(id, &Links{Notices: plan.Notices})
 	}
 	c.followLinks(wasWithdrawn)
 }

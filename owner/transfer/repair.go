@@ -6,22 +6,22 @@ import (
 	"github.com/ringlimit/ringlimit/membership"
 )
 
-// A silent member stops counting toward the split wait once its loss is repaired. Each member reports when it holds all
-// its partitions, with complete replicas. The loss is repaired when all members have reported that for the same
-// records. A member that was cut off at the same time cannot report, however late its own silence is noticed.
+// A silent member stops counting toward the split wait once its loss is repaired. Each member declares a repair when it
+// holds all its partitions, with complete replicas. The loss is repaired when all members have declared that for the
+// same records. A member that was cut off at the same time cannot do so, however late its own silence is noticed.
 //
 // The lost member may still be running. If a holder were then cut off together with it, the other side would see only
-// one silent member and take over. So a node that has reported a repair is wary: it does not trust a member that returns
+// one silent member and take over. So a node that has declared a repair is wary: it does not trust a member that returns
 // or joins until a trusted witness knows of that member too. A node that takes over will hear of the member from that witness.
 
-// reviewRepair reports a repair to the other members, and marks the silent members once all have done so.
+// reviewRepair declares a repair to the other members, and marks the silent members once all have done so.
 func (c *Core) reviewRepair() {
 	if !c.split.repairable || len(c.split.silent) == 0 && !c.wary() {
 		return
 	}
 	sum := c.view.sumOf(c.now)
 	if c.me().repairedSum != sum && c.hasRepaired() {
-		c.reportRepair(sum)
+		c.declareRepair(sum)
 	}
 	if len(c.split.silent) == 0 || !c.allHaveRepaired(sum) {
 		return
@@ -46,8 +46,8 @@ func (c *Core) hasRepaired() bool {
 	return c.Unguarded() == 0 && c.Acquiring() == 0 && c.allInPlace()
 }
 
-// reportRepair tells the members at once, since the next failure may come at any moment. Later heartbeats repeat the report.
-func (c *Core) reportRepair(sum uint64) {
+// declareRepair tells the members at once, since the next failure may come at any moment. Later heartbeats repeat it.
+func (c *Core) declareRepair(sum uint64) {
 	c.me().repairedSum = sum
 	if len(c.split.silent) == 0 {
 		return
@@ -89,7 +89,7 @@ func (c *Core) distrusts(m *member) bool {
 }
 
 // learnFrom merges a member's records. A node that was cut off reports all others as dead, and a forwarder may repeat
-// that. Accepting such reports would leave this node without need of a witness.
+// that. Accepting such records would leave this node without need of a witness.
 func (c *Core) learnFrom(from membership.NodeID, records []Record) {
 	sender := c.view.find(from)
 	if c.wary() && (c.distrusts(sender) || !sender.mayHold()) {

@@ -72,7 +72,7 @@ func (c *Core) retire(p int) {
 	}
 }
 
-// endStream forgets the standby. Its later receipts are ignored.
+// endStream forgets the standby. Its later confirmations are ignored.
 func (c *Core) endStream(p int) {
 	c.suspendSnapshot(p)
 	r := &c.parts[p].replica
@@ -113,7 +113,7 @@ func (c *Core) pumpAll() {
 	}
 }
 
-// divert sends the unconfirmed batches to a recipient. They keep their numbers, so the first receipt
+// divert sends the unconfirmed batches to a recipient. They keep their numbers, so the first confirmation
 // counts, whichever node sends it.
 func (c *Core) divert(p int, to membership.NodeID) {
 	r := &c.parts[p].replica
@@ -232,9 +232,9 @@ func (c *Core) handleReplicateReply(from membership.NodeID, boot membership.Boot
 	if sender == nil || sender.Boot != boot {
 		return // it is a new process, whose zone is unknown
 	}
-	for _, receipt := range m.Receipts {
-		if receipt.Partition >= 0 && receipt.Partition < len(c.parts) {
-			c.takeReceipt(sender, receipt)
+	for _, confirmation := range m.Confirmations {
+		if confirmation.Partition >= 0 && confirmation.Partition < len(c.parts) {
+			c.takeConfirmation(sender, confirmation)
 		}
 	}
 	if sender.stall.stage != confirming {
@@ -242,28 +242,28 @@ func (c *Core) handleReplicateReply(from membership.NodeID, boot membership.Boot
 	}
 }
 
-func (c *Core) takeReceipt(from *member, receipt Receipt) {
-	p := receipt.Partition
+func (c *Core) takeConfirmation(from *member, confirmation Confirmation) {
+	p := confirmation.Partition
 	r, k := &c.parts[p].replica, &c.ledgers[p]
-	if r.to == "" || r.stream != receipt.Stream {
+	if r.to == "" || r.stream != confirmation.Stream {
 		return
 	}
 	if from.ID == r.recipient {
 		r.heard, r.ticks = c.now, 0
 	}
-	if !receipt.Refused {
+	if !confirmation.Refused {
 		r.refusals.beats = 0
 	}
 	switch {
-	case receipt.Refused:
+	case confirmation.Refused:
 		c.takeRefusal(p, from.ID)
 	case from.ID != r.to || from.Boot != r.boot:
-		r.snapshot.addMissed(k.counters(receipt.Number))
-		k.acked(receipt.Number, c.sendReply)
-	case r.snapshot.part != 0 && receipt.Number == r.snapshot.part:
+		r.snapshot.addMissed(k.counters(confirmation.Number))
+		k.acked(confirmation.Number, c.sendReply)
+	case r.snapshot.part != 0 && confirmation.Number == r.snapshot.part:
 		c.snapshotAcked(p)
 	default:
-		k.acked(receipt.Number, c.sendReply)
+		k.acked(confirmation.Number, c.sendReply)
 	}
 	c.pump(p)
 }

@@ -14,11 +14,11 @@ import (
 // and keeps nothing.
 func TestAHolderIsNoStandby(t *testing.T) {
 	p, i := holder(t)
-	copied := func() Receipt {
+	copied := func() Confirmation {
 		p.hear("b", &Replicate{Batches: []Batch{{Partition: i, Stream: 3, Number: 4}}})
-		return said[*ReplicateReply](p, "b")[0].Receipts[0]
+		return said[*ReplicateReply](p, "b")[0].Confirmations[0]
 	}
-	want := Receipt{Partition: i, Stream: 3, Number: 4, Refused: true}
+	want := Confirmation{Partition: i, Stream: 3, Number: 4, Refused: true}
 	if got := copied(); got != want {
 		t.Errorf("holding: %+v", got)
 	}
@@ -35,12 +35,12 @@ func TestARefusedBatchIsRepeated(t *testing.T) {
 	p.Replicate(p.now)
 	p.drain()
 	stream := said[*Replicate](p, "b")[0].Batches[0].Stream
-	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream + 1, Number: 1, Refused: true}}})
-	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream + 1, Number: p.ledgers[i].number}}})
+	p.hear("b", &ReplicateReply{[]Confirmation{{Partition: i, Stream: stream + 1, Number: 1, Refused: true}}})
+	p.hear("b", &ReplicateReply{[]Confirmation{{Partition: i, Stream: stream + 1, Number: p.ledgers[i].number}}})
 	if len(p.replied()) != 0 || p.Partition(i).Standby != "b" {
 		t.Error("a receipt of another stream counts")
 	}
-	p.hear("b", &ReplicateReply{[]Receipt{{Partition: i, Stream: stream, Number: 1, Refused: true}}})
+	p.hear("b", &ReplicateReply{[]Confirmation{{Partition: i, Stream: stream, Number: 1, Refused: true}}})
 	if got := p.replied(); len(got) > 0 {
 		t.Errorf("%v went out after a refusal", got)
 	}
@@ -54,7 +54,7 @@ func TestARefusedBatchGoesToASubstituteAtOnce(t *testing.T) {
 	p, i, standby, third := withOldCounter(t)
 	p.chargeSync(t, i, "new")
 	b := said[*Replicate](p, standby)[0].Batches[0]
-	p.hear(standby, &ReplicateReply{[]Receipt{{Partition: i, Stream: b.Stream, Number: b.Number, Refused: true}}})
+	p.hear(standby, &ReplicateReply{[]Confirmation{{Partition: i, Stream: b.Stream, Number: b.Number, Refused: true}}})
 	p.confirmAll(third)
 	if len(p.replied()) != 1 {
 		t.Error("the reply still waits")

@@ -7,7 +7,7 @@ import (
 
 // A repaired loss may be ignored only while a later split would leave at most one side that does not wait. That takes
 // three owners, or three zones if the lost member counted by zone, and every owner must be wary. Otherwise the repair
-// is revoked, and the member counts again until all members have reported a new repair. It is not enough that another
+// is revoked, and the member counts again until all members have declared a new repair. It is not enough that another
 // owner joins, because that owner may have joined one side of a split.
 
 // A census counts owners and their zones. An owner without a zone counts as a zone of its own.

@@ -32,7 +32,7 @@ func (c *Core) Route(p int) (Way, membership.NodeID) {
 		}
 		return Wait, ""
 	case owner.Released:
-		if !c.unclaimed(pt) {
+		if !c.lacksRecipient(pt) {
 			return Elsewhere, pt.release.to
 		}
 	}

@@ -125,13 +125,13 @@ func TestACounterThatIsMissedDuringItsCatchUpIsSentAgain(t *testing.T) {
 	p.passWith(50*time.Millisecond, third)
 	said[*Replicate](p, standby)
 	r := &p.parts[i].replica
-	p.hear(standby, &ReplicateReply{[]Receipt{{Partition: i, Stream: r.stream, Number: r.snapshot.part}}})
+	p.hear(standby, &ReplicateReply{[]Confirmation{{Partition: i, Stream: r.stream, Number: r.snapshot.part}}})
 	if got := p.confirmAll(standby); !slices.Equal(got, []string{"new"}) {
 		t.Errorf("the standby got %v", got)
 	}
 }
 
-// The substitute's receipt is still in transit, and will release the reply.
+// The substitute's confirmation is still in transit, and will release the reply.
 func TestASubstituteKeepsACopyThatItMayYetConfirm(t *testing.T) {
 	p, i, standby, third := withOldCounter(t)
 	p.chargeSync(t, i, "new")
@@ -231,7 +231,7 @@ func TestEndlessRefusalsDoNotPileUpReplies(t *testing.T) {
 		p.passWith(5*time.Millisecond, "gateway")
 		for _, m := range said[*Replicate](p, "b") {
 			b := m.Batches[0]
-			p.hear("b", &ReplicateReply{[]Receipt{{Partition: b.Partition, Stream: b.Stream, Number: b.Number, Refused: true}}})
+			p.hear("b", &ReplicateReply{[]Confirmation{{Partition: b.Partition, Stream: b.Stream, Number: b.Number, Refused: true}}})
 		}
 	}
 	if waited := time.Duration(p.now - began).Round(time.Second); waited != 10*time.Second || p.Unguarded() != 1 {

@@ -23,23 +23,23 @@ func (c *Core) handleReplicate(from membership.NodeID, boot membership.BootID, m
 		if b.Partition < 0 || b.Partition >= len(c.parts) {
 			continue
 		}
-		e := Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number}
+		e := Confirmation{Partition: b.Partition, Stream: b.Stream, Number: b.Number}
 		if e.Refused = c.parts[b.Partition].decided(); !e.Refused {
 			b.Chunk = c.aged(b.Chunk, delay)
 			c.keep(from, boot, &b)
 		}
-		back.Receipts = append(back.Receipts, e)
+		back.Confirmations = append(back.Confirmations, e)
 	}
 	c.send(from, back)
 }
 
-// newReplicateReply returns a reply with room for n receipts. The usual reply has one, and takes one allocation.
+// newReplicateReply returns a reply with room for n confirmations. The usual reply has one, and takes one allocation.
 func newReplicateReply(n int) *ReplicateReply {
 	both := new(struct {
 		reply ReplicateReply
-		room  [1]Receipt
+		room  [1]Confirmation
 	})
-	both.reply.Receipts = slices.Grow(both.room[:0], n)
+	both.reply.Confirmations = slices.Grow(both.room[:0], n)
 	return &both.reply
 }
 

@@ -46,7 +46,7 @@ func (noRegistry) In(int, int64) []owner.Hold { return nil }
 func (noRegistry) PartitionsWithHolds() []int { return nil }
 
 const (
-	exportAtOnce = 16  // counters, before a look at how long their logs are
+	exportAtOnce = 16  // counters, before it is checked how long their logs are
 	stampsWorth  = 128 // stamps of a log weigh as much as another counter
 	reportsWorth = 4   // and so do this many counted reports
 )

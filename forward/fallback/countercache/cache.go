@@ -33,7 +33,7 @@ type Cache[Value any] struct {
 
 type set[Value any] struct {
 	tags    [Ways]atomic.Uint64                // ID.Hi of each entry
-	entries [Ways]atomic.Pointer[entry[Value]] // immutable; nil for a free place
+	entries [Ways]atomic.Pointer[entry[Value]] // immutable; nil if it is free
 
 	mu     sync.Mutex // held to change the set
 	forgot int64      // when Forget was last called
@@ -178,7 +178,7 @@ func (s *set[Value]) put(e *entry[Value]) {
 	s.tags[at].Store(e.id.Hi)
 }
 
-// expires returns when the entry's place may be used for another entry.
+// expires returns when another entry may replace this one.
 func (e *entry[Value]) expires() int64 {
 	if e == nil {
 		return math.MinInt64

@@ -262,7 +262,7 @@ func TestALateRefundFreesNoOtherRequest(t *testing.T) {
 		r := newRig(t, 0)
 		rule := newRule(t, alg, 10, time.Second)
 		late := call(rule, "k", algorithm.Refund, 5)
-		late.Hold, late.Age = algorithm.HoldRef{Holder: 1, Serial: 1, Kind: algorithm.Exact}, 1100*time.Millisecond
+		late.Hold, late.Age = algorithm.HoldRef{Requester: 1, Serial: 1, Kind: algorithm.Exact}, 1100*time.Millisecond
 		r.charge(rule, "k", 10)
 		r.decide(r.table, late)
 		r.wantUsed(rule, "k", 10)

@@ -119,11 +119,11 @@ func (t *Table) Run(ctx context.Context) {
 // HasHolds reports whether TendHolds has anything to do.
 func (t *Table) HasHolds() bool { return t.kept.HasHolds() || t.overflow.HasHolds() }
 
-// TendHolds lets old holds lapse, and forgets settled holds. The only holder of a share is this node.
-func (t *Table) TendHolds(now int64, holder uint64) {
+// TendHolds lets old holds lapse, and forgets settled holds. The only requester of a share is this node.
+func (t *Table) TendHolds(now int64, requester uint64) {
 	alive := func(uint64) (int64, time.Duration) { return now, time.Hour }
 	for _, counters := range []*owner.Table{t.kept, t.overflow} {
 		counters.TendHolds(now, alive)
-		counters.CompareHolds(now, holder, nil)
+		counters.CompareHolds(now, requester, nil)
 	}
 }

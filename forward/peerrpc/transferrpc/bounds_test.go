@@ -35,7 +35,7 @@ func spoilers(t *testing.T) []spoiler {
 		Chunk: transfer.Chunk{Entries: []owner.Entry{counter(3, "a", rule)}, Next: 5, More: true, Counters: 6, Names: 7},
 	}}}
 	ack := &transfer.Ack{Releases: []transfer.Release{{Partition: 3, Boot: 1, Number: 2}}}
-	replicated := &transfer.ReplicateReply{Receipts: []transfer.Receipt{{Partition: 3, Stream: 1, Number: 2, Refused: true}}}
+	replicated := &transfer.ReplicateReply{Confirmations: []transfer.Confirmation{{Partition: 3, Stream: 1, Number: 2, Refused: true}}}
 	drop := &transfer.Drop{Partitions: []int{3}}
 	offer := &transfer.Offer{Replicas: []int{3}, Disks: []int{3}, Records: records, Releases: ack.Releases}
 	back := &transfer.HeartbeatReply{Records: records}

@@ -15,7 +15,7 @@ import (
 
 // chunks joins the counters of all items of a message.
 func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
-	b, place := e.counters[:0], uint32(0)
+	b, index := e.counters[:0], uint32(0)
 	var held map[uint32]int64
 	lines := e.lines[:0]
 	for _, k := range chunks {
@@ -31,9 +31,9 @@ func (e *encoder) chunks(chunks []*transfer.Chunk) *peerpb.Chunks {
 				if held == nil {
 					held = map[uint32]int64{}
 				}
-				held[place] = entry.Held
+				held[index] = entry.Held
 			}
-			place++
+			index++
 		}
 		if len(b)+len(lines) > maxCounters {
 			e.err = errTooLarge
@@ -116,12 +116,12 @@ func (d *decoder) chunks(from *peerpb.Chunks, n int) chunks {
 		return c
 	}
 	c.entries = make([]owner.Entry, total)
-	for place, held := range from.GetHeld() {
-		if uint64(place) >= total || held < 0 {
-			d.fail("chunks: claim that %d units are lent of counter %d of %d", held, place, total)
+	for index, held := range from.GetHeld() {
+		if uint64(index) >= total || held < 0 {
+			d.fail("chunks: claim that %d units are lent of counter %d of %d", held, index, total)
 			break
 		}
-		c.entries[place].Held = held
+		c.entries[index].Held = held
 	}
 	rest, err := owner.ReadLines(from.GetLines(), c.entries)
 	if err != nil || len(rest) > 0 {
@@ -184,7 +184,7 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 	if err != nil {
 		return nil, err
 	}
-	if e.ID = d.known.Place.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
+	if e.ID = d.known.Seed.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
 		return nil, errors.New("belongs to another partition")
 	}
 	e.Rule, err = d.rule(rule)
@@ -193,6 +193,6 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 
 // Locate is a holdrpc.Locate.
 func (c *Counters) Locate(counter []byte) (owner.ID, int) {
-	id := c.Place.ID(counter)
+	id := c.Seed.ID(counter)
 	return id, c.Partition(id.Hi)
 }

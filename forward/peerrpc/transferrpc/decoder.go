@@ -12,7 +12,7 @@ import (
 // Counters is what this node knows of counters. It does not take a peer's word for it.
 type Counters struct {
 	Partitions int
-	Place      *owner.Place
+	Seed       *owner.SharedSeed
 	Partition  func(hash uint64) int
 	Rule       func(algorithm.RuleID) *algorithm.Rule // nil for a rule that this node lacks
 }

@@ -6,7 +6,7 @@
 //	3  Receive        there: decodes it (decoder.go) and hands it to the core
 //
 // Replication and routine heartbeats skip the queue and gRPC if there is a Shortcut (shortcut.go). The usual
-// batches and receipts also skip the generated protobuf code there (plain.go, plainreader.go).
+// batches and confirmations also skip the generated protobuf code there (plain.go, plainreader.go).
 //
 // A rule goes over a stream once, with the first of its counters. Therefore an encoder and
 // a decoder belong to one stream, and no message may be left out between them.

@@ -9,23 +9,23 @@ import (
 
 // fallbacksOf returns what on_failure has left with the counters of a message. It is nil unless there was an outage.
 func fallbacksOf(chunks []*transfer.Chunk) (all []*peerpb.Fallbacks) {
-	place := uint32(0)
+	index := uint32(0)
 	for _, k := range chunks {
 		for i := range k.Entries {
 			e := &k.Entries[i]
 			if len(e.Reports) > 0 || e.Tallied > 0 {
-				all = append(all, encodeFallbacks(place, e))
+				all = append(all, encodeFallbacks(index, e))
 			}
-			place++
+			index++
 		}
 	}
 	return all
 }
 
-func encodeFallbacks(place uint32, e *owner.Entry) *peerpb.Fallbacks {
-	f := &peerpb.Fallbacks{Place: place, Tallied: e.Tallied}
+func encodeFallbacks(index uint32, e *owner.Entry) *peerpb.Fallbacks {
+	f := &peerpb.Fallbacks{Place: index, Tallied: e.Tallied}
 	for _, r := range e.Reports {
-		f.Holders = append(f.Holders, r.Holder)
+		f.Holders = append(f.Holders, r.Requester)
 		f.Serials = append(f.Serials, r.Serial)
 		f.Costs = append(f.Costs, r.Cost)
 	}
@@ -41,8 +41,8 @@ func (c *chunks) readFallbacks() {
 		}
 		e := &c.entries[f.GetPlace()]
 		e.Tallied = boundedCost(f.GetTallied())
-		for i, holder := range f.GetHolders() {
-			e.Reports = append(e.Reports, owner.CountedReport{Holder: holder, Serial: f.GetSerials()[i], Cost: boundedCost(f.GetCosts()[i])})
+		for i, requester := range f.GetHolders() {
+			e.Reports = append(e.Reports, owner.CountedReport{Requester: requester, Serial: f.GetSerials()[i], Cost: boundedCost(f.GetCosts()[i])})
 		}
 	}
 }

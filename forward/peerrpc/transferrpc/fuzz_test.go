@@ -91,7 +91,7 @@ func seeds(t testing.TB) []transfer.Message {
 		&transfer.Ack{Releases: releases}, &transfer.Nack{Releases: releases},
 		&transfer.Offer{Records: records, Releases: releases, Replicas: []int{1, 2}, Disks: []int{3}},
 		&transfer.Replicate{Batches: []transfer.Batch{{Partition: 3, Stream: 1, Number: 2, Chunk: chunk}, {Partition: 4, Number: 1}}},
-		&transfer.ReplicateReply{Receipts: []transfer.Receipt{{Partition: 3, Stream: 1, Number: 2, Refused: true}, {}}},
+		&transfer.ReplicateReply{Confirmations: []transfer.Confirmation{{Partition: 3, Stream: 1, Number: 2, Refused: true}, {}}},
 		&transfer.Drop{Partitions: []int{3}},
 		&transfer.Heartbeat{At: start, Sum: 1<<63 + 1}, &transfer.HeartbeatReply{At: start, Records: records},
 	}
@@ -103,7 +103,7 @@ func TestDecodeAllocatesInProportion(t *testing.T) {
 	rule := bucket(t, 1)
 	ids := make([]uint64, n)
 	zeros := make([]byte, 2*n*minCounter)
-	u := newDecoder(&Counters{Partitions: partitions, Place: owner.NewPlace(seed), Partition: func(uint64) int { return 0 }, Rule: stranger().Rule})
+	u := newDecoder(&Counters{Partitions: partitions, Seed: owner.NewSharedSeed(seed), Partition: func(uint64) int { return 0 }, Rule: stranger().Rule})
 	mustDecode(t, u, mustEncode(t, newEncoder(), replicate0(rule)))
 	smallest := owner.AppendEntry(nil, &owner.Entry{Name: []byte("x"), Rule: rule})
 	for i := range n {

@@ -25,7 +25,7 @@ func partitionOf(hash uint64) int { return int(hash % partitions) }
 
 // stranger knows no rule but those of its stream.
 func stranger() *Counters {
-	return &Counters{Partitions: partitions, Place: owner.NewPlace(seed), Partition: partitionOf, Rule: func(algorithm.RuleID) *algorithm.Rule { return nil }}
+	return &Counters{Partitions: partitions, Seed: owner.NewSharedSeed(seed), Partition: partitionOf, Rule: func(algorithm.RuleID) *algorithm.Rule { return nil }}
 }
 
 // fataler is a *testing.T, *testing.B, *testing.F or *rapid.T.

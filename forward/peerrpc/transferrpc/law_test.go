@@ -64,7 +64,7 @@ func (d drawer) message() transfer.Message {
 	case 6:
 		return &transfer.Replicate{Batches: list(d, "batches", 4, d.copy), At: rapid.Int64().Draw(d.t, "at")}
 	case 7:
-		return &transfer.ReplicateReply{Receipts: list(d, "receipts", 4, d.receipt)}
+		return &transfer.ReplicateReply{Confirmations: list(d, "receipts", 4, d.receipt)}
 	case 8:
 		return &transfer.Drop{Partitions: list(d, "partitions", 4, d.partition), OfferedAt: rapid.Int64().Draw(d.t, "at")}
 	case 9:
@@ -74,7 +74,7 @@ func (d drawer) message() transfer.Message {
 	case 11:
 		return &transfer.ProbeReply{}
 	case 12:
-		return &transfer.Links{Reports: list(d, "reports", 4, d.linkReport)}
+		return &transfer.Links{Notices: list(d, "reports", 4, d.linkReport)}
 	default:
 		return &transfer.HeartbeatReply{At: rapid.Int64().Draw(d.t, "at"), Records: d.records()}
 	}
@@ -106,8 +106,8 @@ func (d drawer) records() []transfer.Record {
 	})
 }
 
-func (d drawer) linkReport() transfer.LinkReport {
-	return transfer.LinkReport{Node: d.node(), Boot: membership.BootID(d.number()), At: int64(d.number()), Broken: d.nodes(), Withdrawn: d.flag()}
+func (d drawer) linkReport() transfer.LinkNotice {
+	return transfer.LinkNotice{Node: d.node(), Boot: membership.BootID(d.number()), At: int64(d.number()), Broken: d.nodes(), Withdrawn: d.flag()}
 }
 
 func (d drawer) ask() transfer.Ask {
@@ -137,8 +137,8 @@ func (d drawer) copy() transfer.Batch {
 	return c
 }
 
-func (d drawer) receipt() transfer.Receipt {
-	return transfer.Receipt{Partition: d.partition(), Stream: d.number(), Number: d.number(), Refused: d.flag()}
+func (d drawer) receipt() transfer.Confirmation {
+	return transfer.Confirmation{Partition: d.partition(), Stream: d.number(), Number: d.number(), Refused: d.flag()}
 }
 
 func (d drawer) checks() []owner.CheckID {
@@ -169,7 +169,7 @@ func (d drawer) entry(partition int) owner.Entry {
 	e.Line = rapid.SampledFrom([]owner.Line{0, 0, 1, 4000}).Draw(d.t, "line")
 	e.Tallied = rapid.Int64Range(0, 2).Draw(d.t, "tallied")
 	for cost := range rapid.Int64Range(0, 2).Draw(d.t, "reports") {
-		e.Reports = append(e.Reports, owner.CountedReport{Holder: d.number(), Serial: d.number(), Cost: cost})
+		e.Reports = append(e.Reports, owner.CountedReport{Requester: d.number(), Serial: d.number(), Cost: cost})
 	}
 	return e
 }

@@ -45,10 +45,10 @@ func dropUnreadable(chunk *transfer.Chunk) {
 
 func encodeLinks(m *transfer.Links) *peerpb.Links {
 	out := &peerpb.Links{
-		Boots:     keyColumn(m.Reports, func(r *transfer.LinkReport) uint64 { return uint64(r.Boot) }),
-		Ats:       column(m.Reports, func(r *transfer.LinkReport) int64 { return r.At }),
-		Withdrawn: column(m.Reports, func(r *transfer.LinkReport) bool { return r.Withdrawn }),
-		Lengths:   column(m.Reports, func(r *transfer.LinkReport) uint32 { return uint32(len(r.Broken)) }),
+		Boots:     keyColumn(m.Notices, func(r *transfer.LinkNotice) uint64 { return uint64(r.Boot) }),
+		Ats:       column(m.Notices, func(r *transfer.LinkNotice) int64 { return r.At }),
+		Withdrawn: column(m.Notices, func(r *transfer.LinkNotice) bool { return r.Withdrawn }),
+		Lengths:   column(m.Notices, func(r *transfer.LinkNotice) uint32 { return uint32(len(r.Broken)) }),
 	}
 	indexes := map[membership.NodeID]uint32{}
 	indexOf := func(id membership.NodeID) uint32 {
@@ -60,7 +60,7 @@ func encodeLinks(m *transfer.Links) *peerpb.Links {
 		}
 		return index
 	}
-	for _, r := range m.Reports {
+	for _, r := range m.Notices {
 		out.Nodes = append(out.Nodes, indexOf(r.Node))
 		for _, id := range r.Broken {
 			out.Broken = append(out.Broken, indexOf(id))
@@ -82,13 +82,13 @@ func (d *decoder) links(m *peerpb.Links) transfer.Message {
 		}
 		return names[index]
 	}
-	return &transfer.Links{Reports: rows(n, func(i int, to *transfer.LinkReport) bool {
+	return &transfer.Links{Notices: rows(n, func(i int, to *transfer.LinkNotice) bool {
 		length := at(m.GetLengths(), i)
 		if uint64(length) > uint64(len(broken)) {
 			d.fail("links: a report claims %d of the remaining %d broken links", length, len(broken))
 			return false
 		}
-		*to = transfer.LinkReport{
+		*to = transfer.LinkNotice{
 			Node: nameAt(at(m.GetNodes(), i)), Boot: membership.BootID(m.GetBoots()[i]),
 			At: at(m.GetAts(), i), Withdrawn: at(m.GetWithdrawn(), i),
 		}

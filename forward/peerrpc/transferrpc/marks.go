@@ -10,24 +10,24 @@ import (
 // marksOf collects the marks of a message's counters.
 func marksOf(chunks []*transfer.Chunk) *peerpb.Marks {
 	all := new(peerpb.Marks)
-	place := uint32(0)
+	index := uint32(0)
 	for _, k := range chunks {
 		for i := range k.Entries {
 			e := &k.Entries[i]
 			if m := &e.Mark; m.Returned > 0 {
-				all.Marks = append(all.Marks, encodeMark(place, m))
+				all.Marks = append(all.Marks, encodeMark(index, m))
 			}
 			if e.Origin == owner.Firsthand {
-				all.Firsthand = append(all.Firsthand, place)
+				all.Firsthand = append(all.Firsthand, index)
 			}
-			place++
+			index++
 		}
 	}
 	return all
 }
 
-func encodeMark(place uint32, m *algorithm.Mark) *peerpb.Mark {
-	out := &peerpb.Mark{Place: place, Life: m.Life, Returned: m.Returned, Peak: m.Peak, Until: m.Until, Last: m.Last}
+func encodeMark(index uint32, m *algorithm.Mark) *peerpb.Mark {
+	out := &peerpb.Mark{Place: index, Life: m.Life, Returned: m.Returned, Peak: m.Peak, Until: m.Until, Last: m.Last}
 	if m.HasReset {
 		resetAt := m.ResetAt
 		out.ResetAt = &resetAt
@@ -51,18 +51,18 @@ func (c *chunks) readMarks() {
 		}
 		c.entries[m.GetPlace()].Mark = decodeMark(m)
 	}
-	for _, place := range all.GetFirsthand() {
-		if !c.has(place) {
+	for _, index := range all.GetFirsthand() {
+		if !c.has(index) {
 			return
 		}
-		c.entries[place].Origin = owner.Firsthand
+		c.entries[index].Origin = owner.Firsthand
 	}
 }
 
-// has fails the message unless it has a counter at that place.
-func (c *chunks) has(place uint32) bool {
-	if uint64(place) >= uint64(len(c.entries)) {
-		c.fail("chunks: marks name counter %d of %d", place, len(c.entries))
+// has fails the message unless it has a counter at that index.
+func (c *chunks) has(index uint32) bool {
+	if uint64(index) >= uint64(len(c.entries)) {
+		c.fail("chunks: marks name counter %d of %d", index, len(c.entries))
 		return false
 	}
 	return true

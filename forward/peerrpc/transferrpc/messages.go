@@ -226,10 +226,10 @@ func (d *decoder) replicate(m *peerpb.Replicate) transfer.Message {
 
 func encodeReplicateReply(m *transfer.ReplicateReply) *peerpb.ReplicateReply {
 	return &peerpb.ReplicateReply{
-		Partitions: column(m.Receipts, func(r *transfer.Receipt) uint32 { return uint32(r.Partition) }),
-		Streams:    column(m.Receipts, func(r *transfer.Receipt) uint64 { return r.Stream }),
-		Numbers:    keyColumn(m.Receipts, func(r *transfer.Receipt) uint64 { return r.Number }),
-		Refused:    column(m.Receipts, func(r *transfer.Receipt) bool { return r.Refused }),
+		Partitions: column(m.Confirmations, func(r *transfer.Confirmation) uint32 { return uint32(r.Partition) }),
+		Streams:    column(m.Confirmations, func(r *transfer.Confirmation) uint64 { return r.Stream }),
+		Numbers:    keyColumn(m.Confirmations, func(r *transfer.Confirmation) uint64 { return r.Number }),
+		Refused:    column(m.Confirmations, func(r *transfer.Confirmation) bool { return r.Refused }),
 	}
 }
 
@@ -238,8 +238,8 @@ func (d *decoder) replicateReply(m *peerpb.ReplicateReply) transfer.Message {
 	if !d.about("receipts", n, m.GetPartitions(), len(m.GetStreams()), len(m.GetRefused())) {
 		return nil
 	}
-	return &transfer.ReplicateReply{Receipts: rows(n, func(i int, to *transfer.Receipt) bool {
-		*to = transfer.Receipt{
+	return &transfer.ReplicateReply{Confirmations: rows(n, func(i int, to *transfer.Confirmation) bool {
+		*to = transfer.Confirmation{
 			Partition: int(at(m.GetPartitions(), i)), Stream: at(m.GetStreams(), i), Number: m.GetNumbers()[i], Refused: at(m.GetRefused(), i),
 		}
 		return true

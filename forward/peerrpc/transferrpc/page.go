@@ -17,8 +17,8 @@ func EncodePage(page *owner.Page) (*peerpb.CountersResponse, error) {
 	e := newEncoder()
 	out := &peerpb.CountersResponse{
 		Page:     e.chunks([]*transfer.Chunk{{Entries: page.Entries, Next: page.Next, More: page.More}}),
-		InUse:    byPlace(page.InUse),
-		Borrowed: byPlace(page.Borrowed),
+		InUse:    encodeUnits(page.InUse),
+		Borrowed: encodeUnits(page.Borrowed),
 	}
 	if e.err != nil {
 		return nil, e.err
@@ -46,30 +46,30 @@ func DecodePage(in *peerpb.CountersResponse, partition int, known *Counters) (pa
 		}
 	}
 	page = owner.Page{Entries: chunk.Entries, Next: chunk.Next, More: chunk.More}
-	if page.InUse, err = byIndex(in.GetInUse(), len(page.Entries)); err != nil {
+	if page.InUse, err = decodeUnits(in.GetInUse(), len(page.Entries)); err != nil {
 		return owner.Page{}, err
 	}
-	if page.Borrowed, err = byIndex(in.GetBorrowed(), len(page.Entries)); err != nil {
+	if page.Borrowed, err = decodeUnits(in.GetBorrowed(), len(page.Entries)); err != nil {
 		return owner.Page{}, err
 	}
 	return page, nil
 }
 
-func byPlace(units map[int]int64) map[uint32]int64 {
+func encodeUnits(units map[int]int64) map[uint32]int64 {
 	out := make(map[uint32]int64, len(units))
-	for index, n := range units {
-		out[bounded(index)] = n
+	for i, n := range units {
+		out[bounded(i)] = n
 	}
 	return out
 }
 
-func byIndex(units map[uint32]int64, counters int) (map[int]int64, error) {
+func decodeUnits(units map[uint32]int64, counters int) (map[int]int64, error) {
 	out := make(map[int]int64, len(units))
-	for place, n := range units {
-		if place >= bounded(counters) {
-			return nil, fmt.Errorf("transferrpc: page: has units of counter %d of %d", place, counters)
+	for index, n := range units {
+		if index >= bounded(counters) {
+			return nil, fmt.Errorf("transferrpc: page: has units of counter %d of %d", index, counters)
 		}
-		out[int(place)] = n
+		out[int(index)] = n
 	}
 	return out, nil
 }

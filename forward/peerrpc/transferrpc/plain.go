@@ -47,7 +47,7 @@ func appendPlain(b []byte, m transfer.Message, e *encoder) (_ []byte, plain bool
 			return appendReplicate(b, m), true
 		}
 	case *transfer.ReplicateReply:
-		if !slices.ContainsFunc(m.Receipts, func(r transfer.Receipt) bool { return r.Refused }) {
+		if !slices.ContainsFunc(m.Confirmations, func(r transfer.Confirmation) bool { return r.Refused }) {
 			return appendReply(b, m), true
 		}
 	}
@@ -132,9 +132,9 @@ func appendChecks(b []byte, batches []transfer.Batch) []byte {
 
 func appendReply(b []byte, m *transfer.ReplicateReply) []byte {
 	start := len(b)
-	b = appendVarints(b, partitionsField, m.Receipts, func(r *transfer.Receipt) uint64 { return uint64(r.Partition) })
-	b = appendVarints(b, streamsField, m.Receipts, func(r *transfer.Receipt) uint64 { return r.Stream })
-	b = appendFixed(b, numbersField, m.Receipts, func(r *transfer.Receipt) uint64 { return r.Number })
+	b = appendVarints(b, partitionsField, m.Confirmations, func(r *transfer.Confirmation) uint64 { return uint64(r.Partition) })
+	b = appendVarints(b, streamsField, m.Confirmations, func(r *transfer.Confirmation) uint64 { return r.Stream })
+	b = appendFixed(b, numbersField, m.Confirmations, func(r *transfer.Confirmation) uint64 { return r.Number })
 	return enclose(b, start, replyField)
 }
 

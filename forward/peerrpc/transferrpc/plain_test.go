@@ -34,7 +34,7 @@ func decodeGenerated(d *decoder, wire []byte) (transfer.Message, error) {
 func copyOf(m transfer.Message) transfer.Message {
 	original, ok := m.(*transfer.Replicate)
 	if !ok {
-		return &transfer.ReplicateReply{Receipts: append([]transfer.Receipt(nil), m.(*transfer.ReplicateReply).Receipts...)}
+		return &transfer.ReplicateReply{Confirmations: append([]transfer.Confirmation(nil), m.(*transfer.ReplicateReply).Confirmations...)}
 	}
 	clone := &transfer.Replicate{At: original.At}
 	for _, b := range original.Batches {
@@ -48,8 +48,8 @@ func copyOf(m transfer.Message) transfer.Message {
 // plainMessage draws a message that is plain once its rules are known.
 func (d drawer) plainMessage() transfer.Message {
 	if rapid.IntRange(0, 3).Draw(d.t, "kind") == 0 {
-		return &transfer.ReplicateReply{Receipts: list(d, "receipts", 3, func() transfer.Receipt {
-			return transfer.Receipt{Partition: d.partition(), Stream: d.number(), Number: d.number()}
+		return &transfer.ReplicateReply{Confirmations: list(d, "receipts", 3, func() transfer.Confirmation {
+			return transfer.Confirmation{Partition: d.partition(), Stream: d.number(), Number: d.number()}
 		})}
 	}
 	return &transfer.Replicate{At: int64(d.number()), Batches: list(d, "batches", 3, func() transfer.Batch {
@@ -66,8 +66,8 @@ func (d drawer) plainMessage() transfer.Message {
 // addExtra gives a plain message one of the things that the plain layout has no room for.
 func (d drawer) addExtra(m transfer.Message) {
 	var extras []func()
-	if reply, ok := m.(*transfer.ReplicateReply); ok && len(reply.Receipts) > 0 {
-		extras = append(extras, func() { reply.Receipts[0].Refused = true })
+	if reply, ok := m.(*transfer.ReplicateReply); ok && len(reply.Confirmations) > 0 {
+		extras = append(extras, func() { reply.Confirmations[0].Refused = true })
 	}
 	if replicate, ok := m.(*transfer.Replicate); ok && len(replicate.Batches) > 0 {
 		b := &replicate.Batches[len(replicate.Batches)-1]
@@ -85,7 +85,7 @@ func (d drawer) addExtra(m transfer.Message) {
 			func() { e.Mark = algorithm.Mark{Life: 1, Returned: 1} },
 			func() { e.Origin = owner.Firsthand },
 			func() { e.Tallied = 1 },
-			func() { e.Reports = []owner.CountedReport{{Holder: 1, Cost: 1}} },
+			func() { e.Reports = []owner.CountedReport{{Requester: 1, Cost: 1}} },
 		)
 	}
 	if len(extras) > 0 {
@@ -135,7 +135,7 @@ func TestPlainMessagesKnowAllFields(t *testing.T) {
 		reflect.TypeFor[transfer.Chunk]():          7,
 		reflect.TypeFor[owner.Entry]():             11,
 		reflect.TypeFor[transfer.ReplicateReply](): 1,
-		reflect.TypeFor[transfer.Receipt]():        4,
+		reflect.TypeFor[transfer.Confirmation]():   4,
 	} {
 		if kind.NumField() != fields {
 			t.Errorf("%v has %d fields, but plain.go was written for %d", kind, kind.NumField(), fields)
@@ -147,7 +147,7 @@ func plainSamples(rule *algorithm.Rule) []transfer.Message {
 	two := replicate(rule)
 	two.At = start
 	two.Batches = append(two.Batches, transfer.Batch{Number: 1, Chunk: transfer.Chunk{Entries: []owner.Entry{counter(0, "bob", rule), counter(0, "eve", rule)}}})
-	return []transfer.Message{two, &transfer.ReplicateReply{Receipts: []transfer.Receipt{{Partition: 3, Stream: 300, Number: 5}, {}}}}
+	return []transfer.Message{two, &transfer.ReplicateReply{Confirmations: []transfer.Confirmation{{Partition: 3, Stream: 300, Number: 5}, {}}}}
 }
 
 func TestPlainMessagesAllocateNothing(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// maxPlainItems bounds the batches, receipts and counters of a message that a plainReader reads, and so the memory
+// maxPlainItems bounds the batches, confirmations and counters of a message that a plainReader reads, and so the memory
 // that it keeps.
 const maxPlainItems = 512
 
@@ -31,30 +31,30 @@ func (r *plainReader) read(b []byte, d *decoder) transfer.Message {
 	if in := (cursor{rest: b}); in.enter(replicateField) && r.readReplicate(&in, d) {
 		return &r.replicate
 	}
-	if in := (cursor{rest: b}); in.enter(replyField) && r.readReceipts(&in, d) && in.done() {
+	if in := (cursor{rest: b}); in.enter(replyField) && r.readConfirmations(&in, d) && in.done() {
 		return &r.reply
 	}
 	return nil
 }
 
-// readReceipts reads the columns that both kinds of messages begin with.
-func (r *plainReader) readReceipts(in *cursor, d *decoder) bool {
+// readConfirmations reads the columns that both kinds of messages begin with.
+func (r *plainReader) readConfirmations(in *cursor, d *decoder) bool {
 	partitions := in.field(partitionsField)
 	streams := in.field(streamsField)
 	numbers := in.field(numbersField)
-	r.reply.Receipts = r.reply.Receipts[:0]
+	r.reply.Confirmations = r.reply.Confirmations[:0]
 	for len(numbers.rest) > 0 {
 		p := partitions.varint()
-		if p >= uint64(d.known.Partitions) || len(r.reply.Receipts) == maxPlainItems {
+		if p >= uint64(d.known.Partitions) || len(r.reply.Confirmations) == maxPlainItems {
 			return false
 		}
-		r.reply.Receipts = append(r.reply.Receipts, transfer.Receipt{Partition: int(p), Stream: streams.varint(), Number: numbers.fixed()})
+		r.reply.Confirmations = append(r.reply.Confirmations, transfer.Confirmation{Partition: int(p), Stream: streams.varint(), Number: numbers.fixed()})
 	}
 	return partitions.done() && streams.done() && numbers.done()
 }
 
 func (r *plainReader) readReplicate(in *cursor, d *decoder) bool {
-	if !r.readReceipts(in, d) {
+	if !r.readConfirmations(in, d) {
 		return false
 	}
 	chunks := in.field(chunksField)
@@ -114,11 +114,11 @@ func (r *plainReader) readChecks(chunks *cursor) bool {
 	return counts.done() && len(rest) == 0
 }
 
-// readBatches makes a batch for each of the receipts that were read.
+// readBatches makes a batch for each of the confirmations that were read.
 func (r *plainReader) readBatches(counters []byte, lengths *cursor, d *decoder) bool {
 	r.replicate.Batches = r.replicate.Batches[:0]
 	r.entries = r.entries[:0]
-	for _, head := range r.reply.Receipts {
+	for _, head := range r.reply.Confirmations {
 		n := lengths.varint()
 		if n > uint64(maxPlainItems-len(r.entries)) {
 			return false

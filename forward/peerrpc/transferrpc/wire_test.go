@@ -50,7 +50,7 @@ func TestWireFormat(t *testing.T) {
 		{"a batch", replicate(rule), "720863f5adfd825061e07a3d7b22616c676f726974686d223a22746f6b656e5f6275636b6574222c226c696d6974223a" +
 			"3130302c2277696e646f77223a36303030303030303030307d3a300a01031201021a080500000000000000221e0a1707" +
 			"616c696365233663f5adfd825061e00180b8e4cab7031201014a00"},
-		{"receipts", &transfer.ReplicateReply{Receipts: []transfer.Receipt{{Partition: 3, Stream: 2, Number: 5}, {Partition: 4, Stream: 3, Number: 6, Refused: true}}},
+		{"receipts", &transfer.ReplicateReply{Confirmations: []transfer.Confirmation{{Partition: 3, Stream: 2, Number: 5}, {Partition: 4, Stream: 3, Number: 6, Refused: true}}},
 			"421e0a020304120202031a100500000000000000060000000000000022020001"},
 		{"an acknowledgement", &transfer.Ack{Releases: releases}, "22100a0103120802000000000000001a0107"},
 		{"its opposite", &transfer.Nack{Releases: releases}, "2a100a0103120802000000000000001a0107"},

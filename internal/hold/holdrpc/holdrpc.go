@@ -40,7 +40,7 @@ func Encode(holds []owner.Hold) (_ *peerpb.Holds, whole bool) {
 			counter, m.Counters, m.CounterRules = uint32(len(m.Counters)), append(m.Counters, h.Name), append(m.CounterRules, rule)
 			counters[h.ID], bytes = counter, bytes+len(h.Name)+8
 		}
-		m.Holders, m.Serials, m.States = append(m.Holders, h.Holder), append(m.Serials, h.Serial), append(m.States, uint32(h.State))
+		m.Holders, m.Serials, m.States = append(m.Holders, h.Requester), append(m.Serials, h.Serial), append(m.States, uint32(h.State))
 		m.HoldCounters, m.Units, m.Ages = append(m.HoldCounters, counter), append(m.Units, h.Units), append(m.Ages, int64(h.Age))
 	}
 	return m, true
@@ -77,7 +77,7 @@ func Decode(m *peerpb.Holds, partition int, locate Locate) ([]owner.Hold, error)
 			h = counters[counter]
 			h.Units, h.Age = units, min(time.Duration(m.Ages[i]), maxAge)
 		}
-		h.Holder, h.Serial, h.State = m.Holders[i], m.Serials[i], owner.HoldState(m.States[i])
+		h.Requester, h.Serial, h.State = m.Holders[i], m.Serials[i], owner.HoldState(m.States[i])
 		holds = append(holds, h)
 	}
 	return holds, nil

@@ -18,7 +18,7 @@ func locate(counter []byte) (owner.ID, int) { return owner.Seed(1).ID(counter), 
 func some(n int) (holds []owner.Hold) {
 	rule, _ := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 5})
 	for i := range n {
-		h := owner.Hold{Holder: 1 << 63, Serial: uint64(i), State: owner.HoldState(i % 4)}
+		h := owner.Hold{Requester: 1 << 63, Serial: uint64(i), State: owner.HoldState(i % 4)}
 		if h.State != owner.Settled {
 			h.Name, h.Rule, h.Units, h.Age = []byte(fmt.Sprint(i/3)), rule, 1+int64(i), time.Hour
 			h.ID, _ = locate(h.Name)
@@ -37,7 +37,7 @@ func TestHoldsTravel(t *testing.T) {
 			t.Fatalf("%d of %d holds in %d bytes: %v", len(got), n, proto.Size(m), err)
 		}
 		for i, h := range got {
-			if was := holds[i]; h.Serial != was.Serial || h.Holder != was.Holder || h.State != was.State || h.ID != was.ID || h.Units != was.Units || h.Age != was.Age {
+			if was := holds[i]; h.Serial != was.Serial || h.Requester != was.Requester || h.State != was.State || h.ID != was.ID || h.Units != was.Units || h.Age != was.Age {
 				t.Fatalf("%+v was %+v", h, was)
 			}
 		}

@@ -26,7 +26,7 @@ const (
 	minSettleAttempts = 4
 )
 
-// Envoy keeps and settles holds for the Envoy proxy. It implements engine.Keeper. The proxy reports the end of a
+// Envoy keeps and settles holds for the Envoy proxy. It implements engine.HoldStore. The proxy reports the end of a
 // request only once, and waits for a few milliseconds, so settling goes on in the background if it takes longer.
 type Envoy struct {
 	keeper *Keeper

@@ -16,10 +16,10 @@ type Lender struct {
 }
 
 const (
-	horizonTicks = 2   // a region asks for what its clients take in so long
-	growth       = 4   // and for so many times that after a refusal: deny caches hide how much is asked for
-	reserveShare = 100 // between checks it keeps this part of the whole capacity from each lender
-	reserveTime  = 30  // for this part of the rule's cycle, so that a slow client's next check finds units
+	horizonTicks   = 2   // a region asks for what its clients take in so long
+	growth         = 4   // and for so many times that after a refusal: deny caches hide how much is asked for
+	reserveDivisor = 100 // between checks it keeps this part of the whole capacity from each lender
+	reserveTime    = 30  // for this part of the rule's cycle, so that a slow client's next check finds units
 )
 
 // Account is what a region has borrowed of one counter, and how much its clients need.
@@ -50,7 +50,7 @@ type source struct {
 	sent, repliedAt    int64
 	pause, pausedUntil int64
 	unsureUntil        int64 // it may have lent units in a reply that was lost
-	claim              int64 // the largest Request.Owed that it may still count
+	arrears            int64 // the largest Request.Owed that it may still count
 }
 
 // NewAccount makes the account of a counter. It copies the name.
@@ -181,7 +181,7 @@ func (a *Account) reserveUntil() int64 {
 // want is how many units of a lender the region would like to have left, beside those that it needs.
 func (a *Account) want(now int64, s *source) (units int64) {
 	if s.free > 0 && now < a.reserveUntil() { // its last units are for whichever region needs them
-		units = max(a.cost, (a.rule.Capacity()+a.rule.Elsewhere.Capacity)/reserveShare)
+		units = max(a.cost, (a.rule.Capacity()+a.rule.Elsewhere.Capacity)/reserveDivisor)
 	}
 	if a.busy(now) {
 		units = max(units, horizonTicks*slices.Max(a.demand[:]))
@@ -207,7 +207,7 @@ func (a *Account) dueAt(now int64, s *source) int64 {
 	if 2*spare < want && a.busy(now) {
 		at = min(at, s.pausedUntil)
 	}
-	return min(at, a.claimDueAt(now, s))
+	return min(at, a.arrearsDueAt(now, s))
 }
 
 // Next is when Due is to be called.
@@ -243,7 +243,7 @@ func (a *Account) Due(now int64, lenders []Lender, send func(to Lender, r Reques
 		}
 		r := s.Request(now, keep, held+owed+want, time.Duration(a.tick))
 		r.Held, r.Owed = held, owed
-		s.claim = max(s.claim, owed)
+		s.arrears = max(s.arrears, owed)
 		r.Counter, r.Rule, r.Region, s.sent = a.counter, a.rule.WholeID(), true, now
 		send(l, r)
 	}
@@ -265,12 +265,12 @@ func (a *Account) Answer(now int64, from Lender, r *Request, reply *Reply) {
 	case reply == nil:
 	case reply.Unknown:
 		s.pause, s.unsureUntil = 0, 0
-		s.claim = 0
+		s.arrears = 0
 		a.forfeited += left
 	default:
 		s.free, s.freeAt, s.unsureUntil = reply.Free, s.sent+int64(reply.RetryAfter), 0
 		s.repliedAt = now
-		s.claim = r.Owed
+		s.arrears = r.Owed
 		if reply.Right > r.Right || reply.Right-r.Spent >= r.Want {
 			s.pause = 0
 		}

@@ -51,13 +51,13 @@ func (a *Account) held(now int64, of *source) int64 {
 	return min(max(0, need), of.Left(now))
 }
 
-// claimDueAt is when a lender is to be told what the region owes.
-func (a *Account) claimDueAt(now int64, s *source) int64 {
+// arrearsDueAt is when a lender is to be told what the region owes.
+func (a *Account) arrearsDueAt(now int64, s *source) int64 {
 	owed := a.owed(now)
 	switch {
-	case owed == 0 && (s.claim == 0 || now >= s.renewal):
+	case owed == 0 && (s.arrears == 0 || now >= s.renewal):
 		return Never
-	case owed == s.claim: // until the lender has units, the claim only has to be renewed
+	case owed == s.arrears: // until the lender has units, the arrears only have to be renewed
 		return max(s.pausedUntil, min(s.freeAt, s.sent+algorithm.LeaseTicks*a.tick/2))
 	}
 	return min(s.pausedUntil, s.sent+a.tick)

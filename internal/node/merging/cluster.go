@@ -25,7 +25,7 @@ type Cluster struct {
 	parts  Parts
 	nobody *ring.Ring // of no members
 
-	place  *owner.Place               // where counters lie
+	place  *owner.SharedSeed          // where counters lie
 	birth  atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
 	merger *merger
 
@@ -47,7 +47,7 @@ func Open(cfg Config) (*Cluster, error) {
 	if cfg.DataDir != "" {
 		c.loadBirth()
 	}
-	c.place = owner.NewPlace(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
+	c.place = owner.NewSharedSeed(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
 	return c, nil
 }
 
@@ -55,7 +55,7 @@ func Open(cfg Config) (*Cluster, error) {
 func (c *Cluster) Connect(parts Parts) { c.parts = parts }
 
 // Place returns where counters lie. Its seed changes when the node moves.
-func (c *Cluster) Place() *owner.Place { return c.place }
+func (c *Cluster) Place() *owner.SharedSeed { return c.place }
 
 // Birth returns the cluster's record, as far as this node has it.
 func (c *Cluster) Birth() live.Birth { return *c.birth.Load() }

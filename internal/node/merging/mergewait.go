@@ -26,7 +26,7 @@ func (c *Cluster) NoticeMerges(v membership.View) {
 
 // ownersThatMoved returns the other owners that have this node's seed in the current view, and another seed in v.
 func (c *Cluster) ownersThatMoved(v membership.View) (ids []membership.NodeID) {
-	seed := uint64(c.place.Seed())
+	seed := uint64(c.place.Load())
 	for _, before := range c.parts.Roster.Others() {
 		after, isShown := v.Find(before.ID)
 		if isShown && after.Boot == before.Boot && before.Owner && before.Seed == seed && !c.InCluster(after) {

@@ -20,7 +20,7 @@ func (c *Cluster) wantedSeed() owner.Seed {
 // Outnumbered reports whether this node has met a cluster that it has to join.
 func (c *Cluster) Outnumbered() bool {
 	serves := slices.ContainsFunc(c.parts.Roster.Others(), membership.Member.Owns) // else there is no cluster to join
-	return serves && c.wantedSeed() != c.place.Seed()
+	return serves && c.wantedSeed() != c.place.Load()
 }
 
 // AdoptSeed gives a node that does not serve the seed of the serving members. If nobody serves, it takes the seed of the
@@ -50,7 +50,7 @@ func (c *Cluster) AdoptSeedToLeave() {
 func (c *Cluster) moveTo(seed owner.Seed) bool {
 	c.moving.Lock()
 	defer c.moving.Unlock()
-	from := c.place.Seed()
+	from := c.place.Load()
 	if seed == from {
 		return false
 	}
@@ -85,7 +85,7 @@ func (c *Cluster) moveTo(seed owner.Seed) bool {
 
 // AnnounceSeed tells the others how this node places counters. Some of them are in its cluster only now.
 func (c *Cluster) AnnounceSeed() {
-	_ = c.parts.Roster.Update(func(m *membership.Member) { m.Seed = uint64(c.place.Seed()) })
+	_ = c.parts.Roster.Update(func(m *membership.Member) { m.Seed = uint64(c.place.Load()) })
 	c.ShowMembers()
 }
 
@@ -95,12 +95,12 @@ func (c *Cluster) ShowMembers() {
 	c.showing.Lock() // or an earlier view might be the last
 	defer c.showing.Unlock()
 	roster := c.parts.Roster
-	c.parts.Driver.Members(bootstrap.Cluster(roster.ID(), *roster.View(), uint64(c.place.Seed()), c.cfg.SecretBirth.Seed))
+	c.parts.Driver.Members(bootstrap.Cluster(roster.ID(), *roster.View(), uint64(c.place.Load()), c.cfg.SecretBirth.Seed))
 }
 
 // InCluster reports whether a member is in this node's cluster.
 func (c *Cluster) InCluster(m membership.Member) bool {
-	return bootstrap.SameCluster(m, uint64(c.place.Seed()), c.cfg.SecretBirth.Seed)
+	return bootstrap.SameCluster(m, uint64(c.place.Load()), c.cfg.SecretBirth.Seed)
 }
 
 // Receive passes a transfer message to the driver, unless its sender is known to be in another cluster.

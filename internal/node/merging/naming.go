@@ -20,7 +20,7 @@ func (c *Cluster) loadBirth() {
 // joined a cluster whose record has not arrived yet.
 func (c *Cluster) Newborn() live.Birth {
 	for _, b := range []live.Birth{*c.birth.Load(), c.cfg.SecretBirth} {
-		if b.Seed == uint64(c.place.Seed()) {
+		if b.Seed == uint64(c.place.Load()) {
 			return b
 		}
 	}
@@ -46,7 +46,7 @@ func (c *Cluster) LearnBirth() {
 
 // currentBirth returns the seed and the naming key of this node's cluster, or false if the key is not known yet.
 func (c *Cluster) currentBirth() (live.Birth, bool) {
-	seed := uint64(c.place.Seed())
+	seed := uint64(c.place.Load())
 	if key, ok := c.parts.Records.AdoptedKey(seed); ok {
 		return live.Birth{Seed: seed, NamingKey: key}, true
 	}
@@ -60,7 +60,7 @@ func (c *Cluster) currentBirth() (live.Birth, bool) {
 // clusters merge or a backup is restored. It is unknown until the record of the cluster has arrived.
 func (c *Cluster) NamingKey() (key [16]byte, ok bool) {
 	b := c.birth.Load()
-	return b.NamingKey, b.Seed == uint64(c.place.Seed())
+	return b.NamingKey, b.Seed == uint64(c.place.Load())
 }
 
 // HasNamingKey reports whether NamingKey knows the key.
@@ -85,7 +85,7 @@ func (c *Cluster) AdoptNaming(change NamingChange) ([]diff.Change, error) {
 	}
 	c.learning.Lock()
 	defer c.learning.Unlock()
-	seed := uint64(c.place.Seed())
+	seed := uint64(c.place.Load())
 	if !change.ReplacesKey() {
 		err := c.parts.Records.AdoptNaming(seed, *change.To, time.Now())
 		c.shareFormerNames(change.To.Key)

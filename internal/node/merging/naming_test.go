@@ -35,7 +35,7 @@ func TestANodeStartsInTheClusterThatItRemembers(t *testing.T) {
 			t.Errorf("Newborn is %v and Birth %v, want %v and %v", c.Newborn(), c.Birth(), newborn, remembered)
 		}
 		if id != owner.Seed(newborn.Seed).ID([]byte("alice")) || !c.InCluster(serving("a", newborn.Seed)) {
-			t.Errorf("the seed is %d, want %d", c.Place().Seed(), newborn.Seed)
+			t.Errorf("the seed is %d, want %d", c.Place().Load(), newborn.Seed)
 		}
 		expectKey(t, c, remembered)
 	}

@@ -177,7 +177,7 @@ func (w *world) expectCalls(want ...membership.NodeID) {
 	}
 }
 
-func (w *world) seed() uint64 { return uint64(w.cluster.Place().Seed()) }
+func (w *world) seed() uint64 { return uint64(w.cluster.Place().Load()) }
 
 // addCounter gives the node a counter that expires after the given time.
 func (w *world) addCounter(name string, lasts time.Duration) {

@@ -11,23 +11,23 @@ const maxCorked = 4 << 10
 // A Cork keeps at most one message per connection. That message leaves with the next message of its connection,
 // or with the next call of Remove by any goroutine. The zero value is ready to use, and is safe for concurrent use.
 type Cork struct {
-	mu      sync.Mutex
-	holders int
-	kept    []Poster // may have a delayed message
+	mu       sync.Mutex
+	inserted int
+	kept     []Poster // may have a delayed message
 }
 
 // Insert starts keeping messages back. The caller must call Remove without waiting for anything in between.
 func (c *Cork) Insert() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.holders++
+	c.inserted++
 }
 
 // Remove sends all messages that were kept back, even if another goroutine has also called Insert. Otherwise
 // overlapping calls could delay a message for ever.
 func (c *Cork) Remove() {
 	c.mu.Lock()
-	c.holders--
+	c.inserted--
 	var room [4]Poster
 	kept := append(room[:0], c.kept...)
 	clear(c.kept)
@@ -48,7 +48,7 @@ func (c *Cork) Post(p Poster, message []byte) {
 func (c *Cork) keep(p Poster, message []byte) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.holders == 0 || !p.Delay(message) {
+	if c.inserted == 0 || !p.Delay(message) {
 		return false
 	}
 	c.kept = append(c.kept, p)

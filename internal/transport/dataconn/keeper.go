@@ -16,15 +16,15 @@ const (
 	Spacing  = 20 * time.Millisecond // at least, of attempts after streams that broke
 )
 
-// After freeReasons different reasons without an answer, a Keeper logs at most one line per reasonEvery.
+// After freeReasons different reasons without an answer, a Redialer logs at most one line per reasonEvery.
 // A reason may differ each time, for example by the local port.
 const (
 	freeReasons = 4
 	reasonEvery = time.Minute
 )
 
-// Keeper keeps a stream open: when it ends, another one is made.
-type Keeper struct {
+// Redialer keeps a stream open: when it ends, another one is made.
+type Redialer struct {
 	// Spread makes pauses differ: many callers may lose the other side at the same time.
 	Spread bool
 	// Expected, if not nil, reports whether the other side is known to be shutting down. A failure is then no reason
@@ -39,10 +39,10 @@ type Keeper struct {
 	toldAt     time.Time
 }
 
-// NewKeeper makes one that waits so long after the first attempt that fails, and up to a
+// NewRedialer makes one that waits so long after the first attempt that fails, and up to a
 // second later. The log calls the other side by the name to.
-func NewKeeper(to string, firstPause time.Duration, log *slog.Logger) *Keeper {
-	return &Keeper{Log: log, to: to, firstPause: firstPause, hurry: make(chan struct{}, 1)}
+func NewRedialer(to string, firstPause time.Duration, log *slog.Logger) *Redialer {
+	return &Redialer{Log: log, to: to, firstPause: firstPause, hurry: make(chan struct{}, 1)}
 }
 
 // ErrGoaway is how a stream has ended whose other side has asked for it.
@@ -56,8 +56,8 @@ var ErrGoaway = errors.New("the other side is shutting down")
 // a stream and break it, again and again. After a goaway or a failed attempt there is a pause,
 // which grows. The pauses are ours and not gRPC's: to cut those short means ClientConn's
 // ResetConnectBackoff, which can crash the process (grpc-go#9155).
-func (k *Keeper) Run(ctx context.Context, attempt func(context.Context) (stood bool, err error), ended func(atOnce bool, err error) (again bool)) {
-	for between := k.firstPause; ; {
+func (r *Redialer) Run(ctx context.Context, attempt func(context.Context) (stood bool, err error), ended func(atOnce bool, err error) (again bool)) {
+	for between := r.firstPause; ; {
 		began := time.Now()
 		stood, err := attempt(ctx)
 		if ctx.Err() != nil {
@@ -67,51 +67,51 @@ func (k *Keeper) Run(ctx context.Context, attempt func(context.Context) (stood b
 		if !ended(atOnce, err) {
 			return
 		}
-		k.tell(time.Now(), err)
+		r.tell(time.Now(), err)
 		if stood {
-			between = k.firstPause
+			between = r.firstPause
 		}
 		if atOnce {
 			pause(ctx, Spacing-time.Since(began), nil)
 			continue
 		}
 		wait := between
-		if k.Spread {
+		if r.Spread {
 			wait = between/2 + rand.N(between/2)
 		}
-		pause(ctx, min(wait, k.firstPause), nil) // each call may hurry
-		pause(ctx, wait-k.firstPause, k.hurry)
+		pause(ctx, min(wait, r.firstPause), nil) // each call may hurry
+		pause(ctx, wait-r.firstPause, r.hurry)
 		between = min(2*between, MaxPause)
 	}
 }
 
 // Hurry cuts a pause short: the other side is known to be there.
-func (k *Keeper) Hurry() { timing.Signal(k.hurry) }
+func (r *Redialer) Hurry() { timing.Signal(r.hurry) }
 
 // Heard is for an attempt that has had an answer: if the same goes wrong after that, it is
 // logged anew.
-func (k *Keeper) Heard() { k.told = nil }
+func (r *Redialer) Heard() { r.told = nil }
 
 // tell logs why an attempt ended, unless the log has that reason already. A goaway is no fault.
-func (k *Keeper) tell(now time.Time, err error) {
-	if err == ErrGoaway || k.Expected != nil && k.Expected() {
-		k.told = nil
-		k.Log.Debug(k.to + " is shutting down")
+func (r *Redialer) tell(now time.Time, err error) {
+	if err == ErrGoaway || r.Expected != nil && r.Expected() {
+		r.told = nil
+		r.Log.Debug(r.to + " is shutting down")
 		return
 	}
 	reason := err.Error()
-	if slices.Contains(k.told, reason) {
+	if slices.Contains(r.told, reason) {
 		return
 	}
-	if len(k.told) == freeReasons {
-		if now.Sub(k.toldAt) < reasonEvery {
+	if len(r.told) == freeReasons {
+		if now.Sub(r.toldAt) < reasonEvery {
 			return
 		}
-		k.told = k.told[1:]
+		r.told = r.told[1:]
 	}
-	k.told = append(k.told, reason)
-	k.toldAt = now
-	k.Log.Warn("no stream to "+k.to, "error", err)
+	r.told = append(r.told, reason)
+	r.toldAt = now
+	r.Log.Warn("no stream to "+r.to, "error", err)
 }
 
 // pause waits for d, or until cut receives, or ctx ends.

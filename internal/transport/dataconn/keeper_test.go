@@ -11,7 +11,7 @@ import (
 func TestLongFaultIsLoggedRarely(t *testing.T) {
 	for reasons, want := range map[int]int{1: 1, 2: 2, 1000: freeReasons + 2} {
 		var log strings.Builder
-		k := NewKeeper("a peer", time.Second, slog.New(slog.NewTextHandler(&log, nil)))
+		k := NewRedialer("a peer", time.Second, slog.New(slog.NewTextHandler(&log, nil)))
 		for range 2 { // an answer separates the two faults
 			log.Reset()
 			for second := range 150 {
