@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/files/wholefile"
-	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rulestore/replicated"
 )
 
@@ -58,12 +57,10 @@ func (r *Rules) adoptFile(path string) error {
 	if err != nil {
 		return err
 	}
-	entries, err := replicated.Decode[rules.EntityName, entryFormat](content)
-	if err != nil {
-		return errors.Join(err, os.Rename(path, path+".damaged"))
+	entries, err := replicated.Decode[entryFormat](content)
+	if err == nil {
+		err = r.mergeAndWarn(entries)
 	}
-	_, warnings, err := r.merge(entries)
-	warn(r.cfg.Logger, warnings)
 	if err != nil {
 		return errors.Join(err, os.Rename(path, path+".damaged"))
 	}
