@@ -117,20 +117,17 @@ func New(cfg Config) (*Client, error) {
 	c := &Client{cfg: cfg, began: time.Now(), denied: newDeniedKeys(), freezes: newFreezes()}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	for _, address := range cfg.Addresses {
-		c.nodes = append(c.nodes, newNode(address, &c.cfg, c.now, c.release))
+		c.nodes = append(c.nodes, newNode(c, address))
 	}
 	c.homes, c.holds = newHomes(c.nodes), newHolds(c)
 	c.hidden = backend.Hide(backend.NoLocal{}, acquirer{c})
 	c.waiting = wait.Loop{Acquirer: acquirer{c}, Sleep: c.sleep, MostOpen: wait.MostOpen}
 	if !cfg.FailFast {
-		c.waiting.SitsOut = wait.IsOutage
+		c.waiting.SitsOut = requests.IsOutage
 	}
 	c.wg.Go(func() { c.holds.run(c.ctx) })
 	c.wg.Go(c.keepPulse)
 	for _, n := range c.nodes {
-		n.holds = c.holds
-		n.all = c.nodes
-		n.onBacklog = c.watchForFlood
 		c.wg.Go(func() { n.run(c.ctx) })
 	}
 	return c, nil

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 
 	"github.com/ringlimit/ringlimit/front"
-	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
+	"github.com/ringlimit/ringlimit/internal/logging/logonce"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -63,10 +63,10 @@ type Limiter struct {
 	costHeader string // in canonical form
 
 	hasNamedUser atomic.Bool // Config.Request has set the key of some request
-	warnings     applied.Warnings
+	warnings     nested.Warnings
 
-	lostRefunds     gate.LogThrottle
-	unusableCosts   gate.LogThrottle
+	lostRefunds     logonce.Throttle
+	unusableCosts   logonce.Throttle
 	unwrittenLogged sync.Once // logs the line of unwrittenStatus
 }
 
@@ -105,8 +105,6 @@ func (l *Limiter) TryServe(w http.ResponseWriter, r *http.Request, next http.Han
 }
 
 func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handler, a *gate.Admission) *front.Problem {
-	a.Settles = true
-	a.Refundable = l.mayHoldCharges()
 	ctx := r.Context()
 	header := w.Header()
 	var refund bool
@@ -128,7 +126,7 @@ func (l *Limiter) serve(w http.ResponseWriter, r *http.Request, next http.Handle
 	}
 	if refund {
 		l.refundAll(ctx, a)
-	} else if inner, denied := nested.Find(header); denied {
+	} else if inner, denied := nested.FindDenial(header); denied {
 		l.refundDenied(ctx, a, inner)
 	}
 	return nil

@@ -5,10 +5,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/front/applied"
 	"github.com/ringlimit/ringlimit/internal/front/gate"
 	"github.com/ringlimit/ringlimit/internal/front/nested"
-	"github.com/ringlimit/ringlimit/internal/front/spent"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -17,40 +15,57 @@ import (
 // it. The last call before the handler returns wins. Spent does nothing if n is negative or the
 // request holds nothing. If the request has limits in code and none has an estimate, Spent logs a
 // warning. It may be called from any goroutine.
-func Spent(r *http.Request, n int64) { spent.Report(r.Context(), n) }
+func Spent(r *http.Request, n int64) { nested.ReportCost(r.Context(), n) }
 
 // handlerContext returns ctx with a record of the request's limit in code, if it has one.
 func (l *Limiter) handlerContext(ctx context.Context, a *gate.Admission) context.Context {
 	if a.Limit == nil {
 		return ctx
 	}
-	return applied.With(ctx, &a.Request, a.Hold != nil, &l.warnings)
+	return nested.WithLimit(ctx, &a.Request, a.Hold != nil, &l.warnings)
 }
 
 // serveHolding is run for a request that holds something. It settles that, also after a panic.
 func (l *Limiter) serveHolding(w *responseWriter, r *http.Request, next http.Handler, a *gate.Admission) (refund bool) {
-	ctx, told := spent.With(l.handlerContext(r.Context(), a))
+	ctx, told := nested.WithCost(l.handlerContext(r.Context(), a))
 	name, response := l.costHeader, w.Header()
 	copied := newRequestCopy(r)
 	copied.setContext(ctx)
 	copied.hideHeader(name) // a handler might echo it
 	earlier := headerOrTrailer(response, name)
 	defer func() {
-		inner, denied := nested.Find(response)
-		if a.HoldsCharge() {
-			a.SettleCharge(refund || denied && l.refundsAllHeld(a, inner))
-			return
-		}
-		cost, usable := told.Units(unlessSame(headerOrTrailer(response, name), earlier))
-		if cost == limit.AsHeld && (refund || denied) {
-			cost = 0
-		}
-		a.Hold.Settle(cost)
-		if !usable {
-			l.warnOfCost()
-		}
+		end := ending{told: told, costHeader: unlessSame(headerOrTrailer(response, name), earlier)}
+		end.denial, end.denied = nested.FindDenial(response)
+		l.settle(a, &end, refund)
 	}()
 	return l.runOnCopy(w, copied, next)
+}
+
+// An ending is what a handler and the middlewares around it have left behind.
+type ending struct {
+	told       *nested.Cost // nil if nothing is held
+	costHeader []string
+	denied     bool // by an inner middleware
+	denial     nested.Denial
+}
+
+// settle ends the hold of a request. refund says that RefundIf has accepted its status.
+func (l *Limiter) settle(a *gate.Admission, end *ending, refund bool) {
+	if a.HoldsCharge() {
+		a.SettleCharge(refund || end.denied && l.refundsAllHeld(a, end.denial))
+		return
+	}
+	cost, usable := end.told.Units(end.costHeader)
+	if cost == limit.AsHeld && (refund || end.denied) {
+		cost = 0
+	}
+	a.Hold.Settle(cost)
+	if usable {
+		return
+	}
+	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
+		l.gate.Logger.Warn("ignoring a response's cost header because it is not a non-negative integer", "requests", n, "header", l.costHeader)
+	}
 }
 
 // unlessSame returns nil if values is the slice earlier, and values otherwise. A cost counts only if the
@@ -74,10 +89,4 @@ func headerOrTrailer(response http.Header, name string) []string {
 		}
 	}
 	return response[name]
-}
-
-func (l *Limiter) warnOfCost() {
-	if n, due := l.unusableCosts.Count(l.gate.Now()); due {
-		l.gate.Logger.Warn(spent.Unusable, "requests", n, "header", l.costHeader)
-	}
 }

@@ -35,13 +35,8 @@ const maxInteger = 999_999_999_999_999
 // when running requests end.
 //
 // A verdict with a rule replaces all headers of an earlier verdict, including those that it does not
-// set.
-func Set(h http.Header, v *limit.Verdict, now time.Time) {
-	SetPinned(h, v, now)
-}
-
-// SetPinned calls [Set] and then [Pin], but need not read the headers back from h.
-func SetPinned(h http.Header, v *limit.Verdict, now time.Time) Pinned {
+// set. Set returns what [Pin] would, without reading the headers back from h.
+func Set(h http.Header, v *limit.Verdict, now time.Time) Pinned {
 	if v.Rule == nil {
 		return Pin(h)
 	}
@@ -102,10 +97,7 @@ const (
 // formatHeaders returns a value for each of the names, or "" if the header is absent. The values are parts of one
 // string, so that they cost one allocation.
 func formatHeaders(v *limit.Verdict, now time.Time) [len(names)]string {
-	limits := v.Limits()
-	if limits == nil {
-		limits = []limit.Verdict{*v}
-	}
+	limits := verdicts.Limits(v)
 	var few [4]string
 	policies := PolicyNames(few[:0], limits)
 
