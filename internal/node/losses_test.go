@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/internal/backup/backups"
+	"github.com/ringlimit/ringlimit/internal/backup"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
+	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -113,7 +114,7 @@ func TestListingFailsUntilALostDiskReturns(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		c.wantAll()
 
-		time.Sleep(reviewLossesEvery)
+		time.Sleep(gather.ReviewLossesEvery)
 		if err := c.nodes[2].Leave(c.t.Context()); err != nil {
 			c.t.Error(err)
 		}
@@ -151,12 +152,12 @@ func TestPartialBackupAndRecovery(t *testing.T) {
 			t.Fatalf("TakePartial() = %q, %v", reason, err)
 		}
 		time.Sleep(20 * time.Second)
-		r, err := saver.Restore(ctx, &partial, backups.RestoreOptions{DryRun: true})
+		r, err := saver.Restore(ctx, &partial, backup.RestoreOptions{DryRun: true})
 		if err != nil || r.Partial != reason || r.Counters == 0 || r.Counters >= lossyClients {
 			t.Errorf("the partial backup has %+v, %v", r, err)
 		}
 		c.wantRefusal("node-1, node-2")
-		r, err = saver.Restore(ctx, &good, backups.RestoreOptions{KeepRules: true})
+		r, err = saver.Restore(ctx, &good, backup.RestoreOptions{KeepRules: true})
 		if err != nil || r.Partial != "" {
 			t.Errorf("the good backup has %+v, %v", r, err)
 		}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/ring"
 )
@@ -9,7 +10,7 @@ import (
 // does not use them any more.
 func (n *Node) membersChanged(v membership.View) {
 	n.sharers.Update()
-	n.losses.SawMembers(v.Members)
+	n.gatherer.Witness.SawMembers(v.Members)
 	n.recorder.Members(n.id(), v) // while the driver still knows whether a missing member was draining
 	n.cluster.ShowMembers()
 	n.pool.Prune()
@@ -45,4 +46,22 @@ func zonesOf(r *ring.Ring, v *membership.View) []string {
 		}
 	}
 	return zones
+}
+
+// adviseLargeFleet recommends a separate cluster, once, if this node is one of a service's many instances.
+func (n *Node) adviseLargeFleet(members int) {
+	if n.cfg.Instance != nil && members >= watch.LargeFleet && n.fleetAdvice.IsNew() {
+		n.cfg.Logger.Info("this cluster is large for embedded nodes", "members", members, "advice", watch.LargeFleetAdvice)
+	}
+}
+
+// sharingNode implements sharers.Node.
+type sharingNode struct{ node *Node }
+
+func (s sharingNode) Expected() int        { return s.node.joiner.Progress().Parts }
+func (s sharingNode) SetSharers(count int) { s.node.router.SetMembers(count) }
+
+func (s sharingNode) Members() (members int, inSplitWait bool) {
+	n := s.node
+	return len(n.roster.WithMissing(n.Members()).Members), n.driver.Network().Waits()
 }

@@ -48,7 +48,7 @@ type Recorder struct {
 	settleLost time.Time
 
 	unauthorized windowCount
-	mistakes     mistakeCounts
+	mistakes     [len(mistakes)]windowCount // a count for each entry of mistakes
 }
 
 // NewRecorder makes a Recorder. Its Advance has to be called every status.Step.
@@ -85,7 +85,9 @@ func (r *Recorder) LastSettleLost() time.Time {
 // Advance ends a step.
 func (r *Recorder) Advance() {
 	r.unauthorized.advance()
-	r.mistakes.advance()
+	for i := range r.mistakes {
+		r.mistakes[i].advance()
+	}
 	r.numbers.advance()
 	r.near.advance()
 	if refused := r.refused.advance(); r.cfg.LogRefusals {
@@ -160,6 +162,9 @@ func absent(of, in membership.View) []membership.Member {
 		return ok && other.Boot == m.Boot
 	})
 }
+
+// ReportTime is how long the members have to send their reports.
+const ReportTime = 1500 * time.Millisecond
 
 // Report is what a node tells another that asks. In JSON it is a part of the peer protocol: fields may be
 // added, but keep their meaning.
