@@ -1,17 +1,15 @@
 package owner
 
 import (
-	"maps"
-
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // What holds take on the heap. The figures are those of maps that have just grown, and are therefore half empty.
 const (
-	holdBytes    = 168 // an entry of holder.running
-	sumBytes     = 96  // an entry of holds.sums
-	serialsBytes = 40  // an entry of serials
-	holderBytes  = 640 // a holder, with its maps at their smallest
+	holdBytes      = 168 // an entry of requester.running
+	sumBytes       = 96  // an entry of holds.sums
+	serialsBytes   = 40  // an entry of serials
+	requesterBytes = 640 // a requester, with its maps at their smallest
 )
 
 // bytesOfHold returns how much memory a hold adds to a counter that has so many other holds.
@@ -23,7 +21,7 @@ func bytesOfHold(others int64) int64 {
 }
 
 // CountHoldBytes counts n bytes of holds toward the table's memory, or gives them back if n is negative. The
-// holder of a request calls it for its own records.
+// requester of a request calls it for its own records.
 func (t *Table) CountHoldBytes(n int64) {
 	t.memory.add(n)
 	t.memory.held.Add(n)
@@ -34,14 +32,15 @@ func (t *Table) countHolds(p *partition, n int64) {
 	t.CountHoldBytes(n)
 }
 
-// countHolders updates the memory that is counted for a partition's holders and the settled serials that they remember.
-func (t *Table) countHolders(p *partition) {
+// countRequesters updates the memory that is counted for a partition's requesters and the settled serials that they
+// remember.
+func (t *Table) countRequesters(p *partition) {
 	var bytes int64
-	for _, by := range p.holds.holders {
-		bytes += holderBytes + serialsBytes*int64(len(by.settled[0])+len(by.settled[1]))
+	for _, by := range p.holds.requesters {
+		bytes += requesterBytes + serialsBytes*int64(len(by.settled[0])+len(by.settled[1]))
 	}
-	t.countHolds(p, bytes-p.holds.holderBytes)
-	p.holds.holderBytes = bytes
+	t.countHolds(p, bytes-p.holds.requesterBytes)
+	p.holds.requesterBytes = bytes
 }
 
 // HasRoomForHold reports whether a counter may have another hold, if it has so many holds of that size already.
@@ -57,7 +56,7 @@ func (t *Table) HasRoomForHold(holds, size int64) bool {
 func (m *memory) freeForHolds() int64 {
 	held := m.held.Load()
 	counters := m.committed() - held
-	margin := m.max / marginShare
+	margin := m.max / marginDivisor
 	if counters > m.max+margin { // counters from other nodes have broken the bound already
 		return max(margin, m.holdRoom) - held
 	}
@@ -65,24 +64,11 @@ func (m *memory) freeForHolds() int64 {
 }
 
 func (t *Table) admitsHold(p *partition, id ID) bool {
-	return t.HasRoomForHold(p.holds.sums[id].holds, holdBytes)
+	return t.HasRoomForHold(p.holds.sums.m[id].holds, holdBytes)
 }
 
 // denyHold makes v the denial of a hold for which there is no room. It is not an error, because an error
 // would leave the decision to on_failure.
 func denyHold(v *limit.Verdict) {
 	v.Allowed, v.Reason, v.Delay = false, limit.TooManyHolds, 0
-}
-
-// shrunk returns m, or a smaller copy once m has lost half of the most entries that it has had. A map never
-// gives memory back by itself. A loop over m may go on: it sees each remaining entry as before.
-func shrunk[K comparable, V any](m map[K]V, most *int) map[K]V {
-	const small = 64
-	if *most < small || len(m) > *most/2 {
-		return m
-	}
-	*most = len(m)
-	smaller := make(map[K]V, len(m))
-	maps.Copy(smaller, m)
-	return smaller
 }

@@ -5,15 +5,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A counter that has had a refund carries a algorithm.Mark, so that earlier copies do not undo the refund. Marks lie
 // in a map beside the counters, and a check never looks at them. DESIGN.md has the reasons.
 
 const (
-	markBytes = 144 // an entry of partition.marks, in a map that has just grown
-	markShare = 8   // the marks of refunds get at most this part of the memory
+	markBytes   = 144 // an entry of partition.marks, in a map that has just grown
+	markDivisor = 8   // the marks of refunds get at most this part of the memory
 )
 
 // marking is what the marks of all partitions share.
@@ -26,37 +25,32 @@ type marking struct {
 
 // mark returns the mark of a counter, or the zero Mark.
 func (p *partition) mark(id ID, now int64) algorithm.Mark {
-	if m := p.marks[id]; !m.Gone(now) {
+	if m := p.marks.m[id]; !m.Gone(now) {
 		return m
 	}
 	return algorithm.Mark{}
 }
 
 func (t *Table) setMark(p *partition, id ID, m algorithm.Mark) {
-	if p.marks == nil {
-		p.marks = map[ID]algorithm.Mark{}
-	}
-	before := len(p.marks)
-	p.marks[id] = m
-	p.mostMarks = max(p.mostMarks, len(p.marks))
-	t.countMarks(p, len(p.marks)-before)
+	before := len(p.marks.m)
+	p.marks.set(id, m)
+	t.countMarks(p, len(p.marks.m)-before)
 }
 
-func (t *Table) dropMark(p *partition, at place) {
+func (t *Table) dropMark(p *partition, at position) {
 	id := at.slot().id
-	if _, marked := p.marks[id]; !marked {
+	if _, marked := p.marks.m[id]; !marked {
 		return
 	}
 	t.releaseTombstone(p, at)
-	delete(p.marks, id)
-	p.marks = shrunk(p.marks, &p.mostMarks)
+	p.marks.delete(id)
 	t.countMarks(p, -1)
 }
 
 func (t *Table) dropMarks(p *partition) {
-	t.countMarks(p, -len(p.marks))
+	t.countMarks(p, -len(p.marks.m))
 	t.countTombstoneBytes(p, -p.tombstoneBytes)
-	p.marks, p.mostMarks = nil, 0
+	p.marks.clear()
 }
 
 func (t *Table) countMarks(p *partition, more int) {
@@ -69,10 +63,10 @@ func (t *Table) countMarks(p *partition, more int) {
 // mayMark reports whether there is room for the mark of a refund. No mark is dropped to make room, because its
 // copies would then take later charges for refunded.
 func (t *Table) mayMark(p *partition, c *Call) bool {
-	if _, marked := p.marks[c.ID]; marked {
+	if _, marked := p.marks.m[c.ID]; marked {
 		return true
 	}
-	room := t.memory.max / markShare
+	room := t.memory.max / markDivisor
 	if c.Age > 0 { // it undoes a denied request, and any client can cause many of those
 		room /= 2
 	}
@@ -83,7 +77,7 @@ func (t *Table) mayMark(p *partition, c *Call) bool {
 func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v *limit.Verdict) {
 	t.saveTotal(p, s, now)
 	if t.refundEnded(p, s, now, c) {
-		*v = t.look(p, s, now, c.Rule)
+		*v = t.peekOne(p, s, now, c.Rule)
 		v.Allowed, v.RetryAfter = true, 0
 		return
 	}
@@ -92,7 +86,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 	state := p.state(s, rule)
 	used := rule.Counted(state, now)
 	excess, freshAt := p.highestCopy(s.id, rule, state, now, lent)
-	if c.Kind() == callkind.Reset {
+	if c.Kind() == KindReset {
 		p.keep(s, logOf(s, rule), rule, &algorithm.State{})
 		p.quotas.noteReset(s.id)
 	}
@@ -110,9 +104,9 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 		if fullUntil > until && t.keepAsTombstone(p, s) {
 			until = fullUntil
 		}
-		t.setMark(p, s.id, p.marks[s.id].AddReset(now, units, until))
+		t.setMark(p, s.id, p.marks.m[s.id].AddReset(now, units, until))
 	case returned > 0 && !t.marking.off && !c.keepsCopies && t.mayMark(p, c):
-		t.setMark(p, s.id, p.marks[s.id].Add(now, returned, used+excess, freshAt))
+		t.setMark(p, s.id, p.marks.m[s.id].Add(now, returned, used+excess, freshAt))
 	}
 	t.enterRefund(p, s, now, c, before, freshAt)
 }
@@ -121,7 +115,7 @@ func (t *Table) refund(p *partition, now int64, s *slot, lent int64, c *Call, v 
 // at which such a copy expires.
 // A copy counts lent units as used, even if they have since been returned.
 func (p *partition) highestCopy(id ID, rule *algorithm.Rule, state algorithm.State, now, lent int64) (excess, freshAt int64) {
-	excess = max(lent, min(p.pastLoans[id].most(now), rule.Capacity()))
+	excess = max(lent, min(p.pastLoans.m[id].most(now), rule.Capacity()))
 	switch {
 	case excess == 0:
 		return 0, rule.FreshAt(state)
@@ -137,7 +131,7 @@ func (p *partition) highestCopy(id ID, rule *algorithm.Rule, state algorithm.Sta
 
 // marksReset reports whether the call is a reset that needs a mark. A concurrency limit has no usage to reset.
 func (t *Table) marksReset(c *Call) bool {
-	return c.Kind() == callkind.Reset && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
+	return c.Kind() == KindReset && !t.marking.off && c.Rule.Algorithm != limit.Concurrency
 }
 
 // refundFirst answers a Refund of a counter that does not exist. Only a reset creates the counter.
@@ -157,5 +151,5 @@ func (t *Table) HasMarks(partition int) bool {
 	p := &t.partitions[partition]
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.marks) > 0
+	return len(p.marks.m) > 0
 }

@@ -4,13 +4,11 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // A look asks a node whether its copy of a counter allows a call, for on_failure: local. If so, the node adds the cost
@@ -23,7 +21,7 @@ type Inquiry struct {
 	began   int64
 	probes  []*Probe
 
-	opinion     copies.Opinion
+	opinion     Opinion
 	counted     bool           // a copy contains the call
 	tallyDenies bool           // a tally has denied the call, although its copy would allow it
 	copyDenial  *limit.Verdict // of another node's copy; unlike a tally's denial, it is worth remembering
@@ -85,11 +83,11 @@ func NeedsCheckID(c *owner.Call) bool {
 // is nil if no copy could change the answer of on_failure.
 func (d *Decider) Inquire(now int64, c *owner.Call, delay Delay) (q *Inquiry, toSend []*Probe) {
 	kind := c.Kind()
-	asksForQuota := kind.NeedsQuota() || kind == callkind.Peek && c.Hold.Kind != algorithm.Resumed
+	asksForQuota := kind.NeedsQuota() || kind == owner.KindPeek && c.Hold.Kind != algorithm.Resumed
 	if !asksForQuota || !hasCopies(c.Rule) {
 		return nil, nil
 	}
-	q = &Inquiry{decider: d, look: copies.Look(c), began: now}
+	q = &Inquiry{decider: d, look: Look(c), began: now}
 	q.look.Counter = slices.Clone(c.Counter)
 	var denial limit.Verdict
 	switch {
@@ -190,13 +188,13 @@ func (p *Probe) Answer(v *limit.Verdict, err error) {
 	}
 	q := p.inquiry
 	q.answerers = append(q.answerers, p.Node)
-	if owner.CutCountedMark(v) {
+	if owner.CutCountedFlag(v) {
 		q.counted = true
 		q.opinion.Add(v, false)
 		return
 	}
 	p.allowed = v.Allowed
-	byTally := owner.CutTallyMark(v)
+	byTally := owner.CutTallyFlag(v)
 	q.opinion.Add(v, byTally && p.step == q.look.Step && !q.look.Rule.IsBlock())
 	switch {
 	case v.Allowed:

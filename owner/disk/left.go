@@ -27,14 +27,7 @@ func (d *Disk) Leave(ctx context.Context) error {
 	if d.cfg.Table.Stats().Counters == 0 {
 		return nil
 	}
-	written := make(chan error, 1)
-	go func() { written <- d.writeLeft() }()
-	select {
-	case err := <-written:
-		return err
-	case <-ctx.Done(): // the disk may never answer
-		return ctx.Err()
-	}
+	return await(ctx, d.writeLeft)
 }
 
 func (d *Disk) writeLeft() error {
@@ -84,7 +77,7 @@ func (d *Disk) adoptLeft(ctx context.Context) {
 }
 
 func leftFiles(dir string) (paths []string) {
-	entries, _ := os.ReadDir(dir) // the next round reports the problem
+	entries, _ := os.ReadDir(dir) // the next checkpoint reports the problem
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name(), leftSuffix) {
 			paths = append(paths, filepath.Join(dir, entry.Name()))

@@ -14,11 +14,6 @@ const (
 	bulkAgain = 200 * ms
 )
 
-// SendReplies lets replies go that wait, each of them once: see Core.Charge.
-type SendReplies struct{ Replies []Reply }
-
-func (SendReplies) action() {}
-
 // replica is the holder's state of a partition's replication.
 //
 // A batch carries the whole state of its counters, and a new owner asks every member. So a charge is safe once
@@ -35,7 +30,7 @@ type replica struct {
 	diverted  uint64            // the number of the latest batch that went to a substitute
 	refusals  refusals
 
-	checksSent uint64 // where the checks of the next batch begin; see checkStore
+	checksSent uint64 // where the checks of the next batch begin; see Store.ExportChecks
 
 	heard  int64 // when the recipient last answered, or owed no answer
 	resent int64 // see retransmitSlowly
@@ -77,7 +72,7 @@ func (c *Core) retire(p int) {
 	}
 }
 
-// endStream forgets the standby. Its later receipts are ignored.
+// endStream forgets the standby. Its later confirmations are ignored.
 func (c *Core) endStream(p int) {
 	c.suspendSnapshot(p)
 	r := &c.parts[p].replica
@@ -118,7 +113,7 @@ func (c *Core) pumpAll() {
 	}
 }
 
-// divert sends the unconfirmed batches to a recipient. They keep their numbers, so the first receipt
+// divert sends the unconfirmed batches to a recipient. They keep their numbers, so the first confirmation
 // counts, whichever node sends it.
 func (c *Core) divert(p int, to membership.NodeID) {
 	r := &c.parts[p].replica
@@ -136,7 +131,7 @@ func (c *Core) sendBatch(p int, b *batch) {
 		r.diverted = max(r.diverted, b.number)
 	}
 	chunk := Chunk{Entries: entries}
-	chunk.Checks, r.checksSent = c.exportChecks(p, r.checksSent)
+	chunk.Checks, r.checksSent = c.cfg.Store.ExportChecks(p, r.checksSent)
 	c.batches.add(r.recipient, Batch{Partition: p, Stream: r.stream, Number: b.number, Chunk: chunk})
 }
 
@@ -237,9 +232,9 @@ func (c *Core) handleReplicateReply(from membership.NodeID, boot membership.Boot
 	if sender == nil || sender.Boot != boot {
 		return // it is a new process, whose zone is unknown
 	}
-	for _, receipt := range m.Receipts {
-		if receipt.Partition >= 0 && receipt.Partition < len(c.parts) {
-			c.takeReceipt(sender, receipt)
+	for _, confirmation := range m.Confirmations {
+		if confirmation.Partition >= 0 && confirmation.Partition < len(c.parts) {
+			c.takeConfirmation(sender, confirmation)
 		}
 	}
 	if sender.stall.stage != confirming {
@@ -247,28 +242,28 @@ func (c *Core) handleReplicateReply(from membership.NodeID, boot membership.Boot
 	}
 }
 
-func (c *Core) takeReceipt(from *member, receipt Receipt) {
-	p := receipt.Partition
+func (c *Core) takeConfirmation(from *member, confirmation Confirmation) {
+	p := confirmation.Partition
 	r, k := &c.parts[p].replica, &c.ledgers[p]
-	if r.to == "" || r.stream != receipt.Stream {
+	if r.to == "" || r.stream != confirmation.Stream {
 		return
 	}
 	if from.ID == r.recipient {
 		r.heard, r.ticks = c.now, 0
 	}
-	if !receipt.Refused {
+	if !confirmation.Refused {
 		r.refusals.beats = 0
 	}
 	switch {
-	case receipt.Refused:
+	case confirmation.Refused:
 		c.takeRefusal(p, from.ID)
 	case from.ID != r.to || from.Boot != r.boot:
-		r.snapshot.addMissed(k.counters(receipt.Number))
-		k.acked(receipt.Number, c.sendReply)
-	case r.snapshot.part != 0 && receipt.Number == r.snapshot.part:
+		r.snapshot.addMissed(k.counters(confirmation.Number))
+		k.acked(confirmation.Number, c.sendReply)
+	case r.snapshot.part != 0 && confirmation.Number == r.snapshot.part:
 		c.snapshotAcked(p)
 	default:
-		k.acked(receipt.Number, c.sendReply)
+		k.acked(confirmation.Number, c.sendReply)
 	}
 	c.pump(p)
 }
