@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
@@ -38,7 +39,7 @@ func (l *parkingLocal) DecideFrame(_, _ int64, _ []owner.Call, results []owner.R
 
 // reportedCost adds up the calls that are reported.
 type reportedCost struct {
-	Reports
+	fallback.Reports
 	total int64
 }
 
@@ -217,7 +218,7 @@ func TestARefundEndsACachedDenial(t *testing.T) {
 		call := p.call(t, "x", other, third, response{denies: true})
 		p.decideOne(t.Context(), call)
 		before := p.decideOne(t.Context(), call).Source
-		p.Refunded(p.cfg.Place.ID(call.Counter))
+		p.Refunded(p.cfg.Seed.ID(call.Counter))
 		if after := p.decideOne(t.Context(), call).Source; before != limit.SourceDenyCache || after != limit.SourceForwarded {
 			t.Errorf("the source is %v before the refund, and %v after it", before, after)
 		}

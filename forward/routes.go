@@ -1,7 +1,7 @@
 package forward
 
 import (
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
@@ -20,7 +20,7 @@ type routes struct {
 	peers   []Peer            // by index; nil for self, and where the way is not known
 	peer    func(membership.NodeID) Peer
 	empty   int64 // since when nobody has owned anything; 0: somebody does
-	history copies.History
+	history fallback.History
 
 	redirects redirects
 }
@@ -60,7 +60,7 @@ func (t *routes) peerOf(id membership.NodeID) Peer {
 
 // ownerOf fills in where a call's counter lies, and returns the index of its owner.
 func (r *Router) ownerOf(t *routes, c *owner.Call) (to int) {
-	c.ID = r.cfg.Place.ID(c.Counter)
+	c.ID = r.cfg.Seed.ID(c.Counter)
 	c.Partition, to = t.locate(c.ID.Hi)
 	return to
 }

@@ -113,14 +113,10 @@ func (cs *claims) expire(now int64) {
 
 // openClaims returns the claims on a call's counter, and makes an empty list if there are none. Call reviewClaims next.
 func (p *partition) openClaims(c *Call) *claims {
-	cs := p.claims[c.ID]
+	cs := p.claims.m[c.ID]
 	if cs == nil {
-		if p.claims == nil {
-			p.claims = map[ID]*claims{}
-		}
 		cs = new(claims)
-		p.claims[c.ID] = cs
-		p.mostClaims = max(p.mostClaims, len(p.claims))
+		p.claims.set(c.ID, cs)
 	}
 	cs.rule = c.Rule
 	return cs
@@ -128,24 +124,24 @@ func (p *partition) openClaims(c *Call) *claims {
 
 // enterClaim adds a claim, or replaces the same waiter's claim, and returns how many claims are ahead of it. Without
 // room, it takes the place of the last claim, so that a flood of later waiters cannot keep an early one out.
-func (t *Table) enterClaim(cs *claims, k claim) (place int) {
+func (t *Table) enterClaim(cs *claims, k claim) (index int) {
 	had := cs.find(k.waiter)
 	if had >= 0 && cs.inOrder[had].rank == k.rank {
 		cs.inOrder[had] = k
 		return had
 	}
 	cs.remove(k.waiter)
-	place, _ = slices.BinarySearchFunc(cs.inOrder, k, claim.compare)
+	index, _ = slices.BinarySearchFunc(cs.inOrder, k, claim.compare)
 	if had < 0 && !t.hasRoomForClaim(cs) {
 		last := len(cs.inOrder) - 1
-		if place > last {
-			return place
+		if index > last {
+			return index
 		}
 		cs.inOrder[last].wake()
 		cs.inOrder = cs.inOrder[:last]
 	}
-	cs.inOrder = slices.Insert(cs.inOrder, place, k)
-	return place
+	cs.inOrder = slices.Insert(cs.inOrder, index, k)
+	return index
 }
 
 // hasRoomForClaim reports whether a counter may have another claim. All claims together get at most half of the room
@@ -196,24 +192,22 @@ func (t *Table) countClaims(cs *claims, bytes int64) {
 
 func (t *Table) closeClaims(p *partition, id ID, cs *claims) {
 	t.countClaims(cs, 0)
-	delete(p.claims, id)
-	p.claims = shrunk(p.claims, &p.mostClaims)
-	if len(p.claims) == 0 {
-		p.claims = nil
-		p.mostClaims = 0
+	p.claims.delete(id)
+	if len(p.claims.m) == 0 {
+		p.claims.clear()
 	}
 }
 
 // tendClaims ends the claims that have expired, and notices room that no call has freed, as when a hold fades.
 func (t *Table) tendClaims(p *partition, now int64) {
-	for id, cs := range p.claims {
+	for id, cs := range p.claims.m {
 		t.reviewClaims(p, now, id, cs)
 	}
 }
 
 // dropClaims forgets all claims of a partition, and wakes their waiters, who then claim at the next owner.
 func (t *Table) dropClaims(p *partition) {
-	for id, cs := range p.claims {
+	for id, cs := range p.claims.m {
 		for i := range cs.inOrder {
 			cs.inOrder[i].wake()
 		}

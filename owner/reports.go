@@ -6,15 +6,14 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // answerReport answers a fallback report. A report that arrives twice is applied once.
 func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := t.holder(p, now, c.Hold.Holder)
+	by := t.requester(p, now, c.Hold.Requester)
 	at := now - int64(min(c.Age, 2*limit.MaxWindow))
-	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Holder, c.Hold.Serial)
-	isRefund := c.Kind() == callkind.RefundReport
+	repeated := by.hasSettled(c.Hold.Serial) || p.reports.has(c.ID, c.Hold.Requester, c.Hold.Serial)
+	isRefund := c.Kind() == KindRefundReport
 	voidFrom := at
 	if isRefund {
 		// If a reset and a charge have the same time, the client gets its refund. An age is at least 1, so at may be 1 early.
@@ -30,10 +29,10 @@ func (t *Table) answerReport(p *partition, now int64, c *Call, v *limit.Verdict)
 		}
 	}
 	if !isRefund {
-		TalliesOf(t).ExpectReports(now)
+		t.ExpectReports(now)
 	}
 	if !isRefund && !repeated { // a tally that has missed a reset still waits for the reports from before the reset
-		TalliesOf(t).confirm(p, c.ID, c.Cost)
+		t.tallies().confirm(p, c.ID, c.Cost)
 	}
 	by.noteSettled(c.Hold.Serial)
 	*v = limit.Verdict{Allowed: true}
@@ -51,7 +50,7 @@ func (t *Table) chargeReport(p *partition, now, allowedAt int64, c *Call) error 
 		return err
 	}
 	t.spendAt(p, s, now, allowedAt, c)
-	p.reports.add(&p.memory, now, c.ID, CountedReport{Holder: c.Hold.Holder, Serial: c.Hold.Serial, Cost: c.Cost})
+	p.reports.add(&p.memory, now, c.ID, CountedReport{Requester: c.Hold.Requester, Serial: c.Hold.Serial, Cost: c.Cost})
 	return nil
 }
 
@@ -76,8 +75,8 @@ func (t *Table) spendAt(p *partition, s *slot, now, at int64, c *Call) {
 		t.carry(p, s, now, c.Rule)
 	}
 	if c.Rule.IsPart() {
-		// If the region's share is too small, the excess becomes a debt, which the other regions pay.
-		t.trimReceipt(p, now, c)
+		// If the region's part is too small, the excess becomes a debt, which the other regions pay.
+		t.trimPayments(p, now, c)
 		t.allowOverdraft(p, s, now, c.Cost)
 		defer t.watchDebt(p, now, c)
 	}

@@ -23,7 +23,7 @@ func (t *Table) latestTotal(p *partition, s *slot, endedBy int64) algorithm.Tota
 	if !t.hasTotals(rule) {
 		return algorithm.Total{}
 	}
-	return p.savedTotal(s).Merge(rule.EndedTotal(p.state(s, rule), p.marks[s.id], endedBy))
+	return p.savedTotal(s).Merge(rule.EndedTotal(p.state(s, rule), p.marks.m[s.id], endedBy))
 }
 
 // saveTotal must be called before a counter's state or mark changes, because they may be those of an ended period.
@@ -48,7 +48,7 @@ func (p *partition) changeTotal(s *slot, total algorithm.Total) {
 }
 
 // sweepTotal drops a counter's total if it is no longer needed, and reports whether the counter still has one.
-func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
+func (t *Table) sweepTotal(p *partition, at position, now int64) (isKept bool) {
 	s := at.slot()
 	if !t.hasTotals(t.rules.at(s.rule.number())) {
 		p.setSpilledTotal(s.id, algorithm.Total{}) // from an earlier rule
@@ -58,7 +58,7 @@ func (t *Table) sweepTotal(p *partition, at place, now int64) (isKept bool) {
 	if total.Exists() && t.memory.tight() && (total.Used == 0 || !mayBeBilled(t.prefixes.nameOf(at.seg, s))) {
 		total = algorithm.Total{}
 	}
-	_, isMarked := p.marks[s.id] // the sweep is about to drop the mark
+	_, isMarked := p.marks.m[s.id] // the sweep is about to drop the mark
 	if isMarked || p.savedTotal(s).Exists() {
 		p.setTotal(s, total)
 	}

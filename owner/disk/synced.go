@@ -9,15 +9,16 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/timing"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
 // mostWait is how long an answer waits for the disk. One that takes longer is given up until a
-// round succeeds, or each check would take that long.
+// checkpoint succeeds, or each check would take that long.
 const mostWait = 400 * time.Millisecond
 
 // syncer writes single counters for whose answers somebody waits, as many at once as come
-// while the disk is busy. It has a file of its own, so that neither it nor a round takes back
+// while the disk is busy. It has a file of its own, so that neither it nor a checkpoint takes back
 // what the other has written.
 type syncer struct {
 	disk    *Disk
@@ -27,7 +28,7 @@ type syncer struct {
 	renew   atomic.Bool // a pass has begun, and what is written from now on outlives the files before
 	wake    chan struct{}
 	started chan struct{}                          // closed once run accepts waiters
-	wrote   struct{ counters, bytes atomic.Int64 } // since the last round, which reports them
+	wrote   struct{ counters, bytes atomic.Int64 } // since the last checkpoint, which reports them
 
 	mu      sync.Mutex
 	opened  bool // else nobody waits
@@ -67,12 +68,7 @@ func (s *syncer) add(w waiter) bool {
 }
 
 // signal makes run take another step.
-func (s *syncer) signal() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
+func (s *syncer) signal() { timing.Signal(s.wake) }
 
 // open has answers wait again, unless the write for which they were given up still hangs.
 func (s *syncer) open() {
@@ -122,7 +118,7 @@ func (s *syncer) step() {
 	s.mu.Lock()
 	s.writing, s.waiting = s.waiting, nil
 	if !s.opened {
-		s.copies.remove(len(s.copies.peek())) // nobody waits, and the next round has its own copies
+		s.copies.remove(len(s.copies.peek())) // nobody waits, and the next checkpoint has its own copies
 	}
 	if len(s.writing) == 0 && len(s.copies.peek()) == 0 {
 		s.mu.Unlock()
@@ -163,7 +159,7 @@ func (s *syncer) fail(err error) {
 // write puts these counters on disk, each once.
 func (s *syncer) write(these []written) error {
 	slices.SortFunc(these, func(a, b written) int {
-		return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id.Hi, b.id.Hi), cmp.Compare(a.id.Lo, b.id.Lo))
+		return cmp.Or(cmp.Compare(a.partition, b.partition), a.id.Compare(b.id))
 	})
 	these = slices.Compact(these)
 	var ids []owner.ID

@@ -12,7 +12,7 @@ import (
 // Counters is what this node knows of counters. It does not take a peer's word for it.
 type Counters struct {
 	Partitions int
-	Place      *owner.Place
+	Seed       *owner.SharedSeed
 	Partition  func(hash uint64) int
 	Rule       func(algorithm.RuleID) *algorithm.Rule // nil for a rule that this node lacks
 }
@@ -119,11 +119,7 @@ func (d *decoder) read(id algorithm.RuleID, data []byte) *algorithm.Rule {
 	if rule := d.known.Rule(id); rule != nil {
 		return rule
 	}
-	spec, err := algorithm.ParseSpec(data)
-	if err != nil {
-		return nil
-	}
-	rule, err := algorithm.NewRule(spec)
+	rule, err := algorithm.ParseRule(data)
 	if err != nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package copies
+package fallback
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ import (
 
 const partitions = 32
 
-func ringOf(t *testing.T, ids ...membership.NodeID) *ring.Ring {
+func historyRing(t *testing.T, ids ...membership.NodeID) *ring.Ring {
 	t.Helper()
 	r, err := ring.New(ring.Params{Partitions: partitions, VirtualNodes: 20, Load: 1.25}, ids)
 	if err != nil {
@@ -41,18 +41,18 @@ func sorted(nodes ...membership.NodeID) []membership.NodeID {
 // time, only the standby has a copy.
 func TestLawNodesHaveTheCopies(t *testing.T) {
 	const changed = int64(time.Hour)
-	before, after := ringOf(t, "a", "b", "c", "gone"), ringOf(t, "a", "b", "c", "d", "e")
+	before, after := historyRing(t, "a", "b", "c", "gone"), historyRing(t, "a", "b", "c", "d", "e")
 	h := History{}.With(before, 1).With(after, changed).With(after, changed+1)
 	ended := changed + int64(TakeoverTime)
 	if !h.IsNew(ended-1) || h.IsNew(ended) {
 		t.Errorf("the ring is not new for %v", TakeoverTime)
 	}
 	for p := range partitions {
-		ownerNode, formerOwner := nodeAt(after, after.Owner(p)), nodeAt(before, before.Owner(p))
-		usual := sorted(nodeAt(after, after.Standby(p)))
+		ownerNode, formerOwner := after.OwnerID(p), before.OwnerID(p)
+		usual := sorted(after.Node(after.Standby(p)))
 		moving := usual
 		if ownerNode != formerOwner {
-			moving = sorted(usual[0], ownerNode, formerOwner, nodeAt(before, before.Standby(p)))
+			moving = sorted(usual[0], ownerNode, formerOwner, before.Node(before.Standby(p)))
 			moving = slices.DeleteFunc(moving, func(id membership.NodeID) bool { return id == "gone" })
 		}
 		for name, c := range map[string]struct{ got, want []membership.NodeID }{
@@ -69,11 +69,11 @@ func TestLawNodesHaveTheCopies(t *testing.T) {
 
 func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
 	cohorts := map[membership.NodeID]int{"b": 1, "c": 1}
-	r := ringOf(t, "a", "b", "c").WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
+	r := historyRing(t, "a", "b", "c").WithCohorts(func(id membership.NodeID) int { return cohorts[id] })
 	h := History{}.With(r, 1)
 	most := 0
 	for p := range partitions {
-		want := sorted(nodeAt(r, r.PreferredStandby(p)), nodeAt(r, r.Standby(p)))
+		want := sorted(r.Node(r.PreferredStandby(p)), r.Node(r.Standby(p)))
 		if got := h.Standbys(p); len(got) != len(want) || !slices.Equal(sorted(got...), want) {
 			t.Errorf("partition %d: %v, want %v", p, got, want)
 		}
@@ -85,8 +85,8 @@ func TestAYoungOwnerHasTwoPossibleStandbys(t *testing.T) {
 }
 
 func TestAHistoryWithoutOwners(t *testing.T) {
-	empty := History{}.With(ringOf(t), 1)
-	for name, h := range map[string]History{"no ring": {}, "an empty ring": empty, "one node": empty.With(ringOf(t, "a"), 1)} {
+	empty := History{}.With(historyRing(t), 1)
+	for name, h := range map[string]History{"no ring": {}, "an empty ring": empty, "one node": empty.With(historyRing(t, "a"), 1)} {
 		if h.Nodes(0, 1, true) != nil || h.Standbys(0) != nil || h.IsNew(1) {
 			t.Errorf("%s has copies, or is new", name)
 		}
@@ -96,8 +96,8 @@ func TestAHistoryWithoutOwners(t *testing.T) {
 func TestAHistoryIsBoundedAndImmutable(t *testing.T) {
 	var h History
 	for i := range 3 * keptRings {
-		next := h.With(ringOf(t, membership.NodeID(fmt.Sprint(i))), int64(i))
-		h.With(ringOf(t, "other"), -1)
+		next := h.With(historyRing(t, membership.NodeID(fmt.Sprint(i))), int64(i))
+		h.With(historyRing(t, "other"), -1)
 		h = next
 		if len(h.earlier) != min(i, keptRings) || i > 0 && h.earlier[len(h.earlier)-1].replacedAt != int64(i) {
 			t.Fatalf("after %d rings: %+v", i+1, h.earlier)
@@ -188,7 +188,7 @@ func TestTheSharesOfRegionsAndBlocks(t *testing.T) {
 
 // strictTable fails the test if a call has no positive cost.
 type strictTable struct {
-	Table
+	ShareTable
 	t *testing.T
 }
 
@@ -196,7 +196,7 @@ func (s strictTable) Decide(now int64, c *owner.Call, v *limit.Verdict) error {
 	if c.Cost <= 0 {
 		s.t.Errorf("a call costs %d", c.Cost)
 	}
-	return s.Table.Decide(now, c, v)
+	return s.ShareTable.Decide(now, c, v)
 }
 
 func TestLimitShare(t *testing.T) {
