@@ -1,15 +1,14 @@
-"""The operations of the storages for limits. This module does no I/O.
+"""The operations of the storages for limits. The asyncio storage inherits them, and the blocking storage runs them.
 
-Each operation is a generator that yields calls and receives their decisions, so that both storages can run it.
 All times come from durations, because this host's clock may differ from the nodes' clocks.
 """
 
 import re
 import time
-from collections.abc import Generator
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import lru_cache
-from typing import Any, Literal, NamedTuple, TypeVar, Unpack
+from typing import Any, Literal, Unpack
 
 from . import _clock
 from ._base_client import BaseClient
@@ -17,7 +16,6 @@ from ._denials import Denials
 from ._errors import Error, InputError, UnavailableError
 from ._fake_clock import FakeClockGuard
 from ._keys import fit, short_key
-from ._options import Durability
 from ._requests import PreparedLimit, prepare_limit
 from ._storage_limits import (
     CACHED_RATES,
@@ -33,34 +31,24 @@ from ._storage_limits import (
     sliding_counter,
 )
 from ._storage_names import client_of, label_of, watch_keys
+from ._storage_settings import Settings
 from ._store_fields import CLOSED_LIMIT, StoreFields
 from ._types import Decision, Json, Limit
 from ._used_up import UsedUpKeys
-
-T = TypeVar("T")
 
 _MAX_APPLICATION_LETTERS = 16
 
 Method = Literal["check", "peek", "refund", "reset"]
 
 
-class Step(NamedTuple):
-    """A call of the client."""
-
-    method: Method
-    key: str
-    fields: Json
-
-
-Operation = Generator[Step, Any, T]
-
-
 class Operations:
-    def __init__(self, client: BaseClient, key_prefix: str, durability: Durability | None) -> None:
-        self._client = client
-        self._durability = durability
-        self._prefix = f"{key_prefix}:" if key_prefix else ""
-        self._application = re.split("[^A-Za-z]", key_prefix[:_MAX_APPLICATION_LETTERS])[0]
+    def __init__(self, settings: Settings[Any], call: Callable[[Method, str, Json], Awaitable[Any]]) -> None:
+        """call runs a method of the client with a key and fields."""
+        self._client: BaseClient = settings.client
+        self._call = call
+        self._durability = settings.durability
+        self._prefix = f"{settings.key_prefix}:" if settings.key_prefix else ""
+        self._application = re.split("[^A-Za-z]", settings.key_prefix[:_MAX_APPLICATION_LETTERS])[0]
         self._store_fields = StoreFields()
         self._denials = Denials()
         self._used_up = UsedUpKeys()
@@ -68,30 +56,30 @@ class Operations:
         self._prepared = lru_cache(CACHED_RATES, typed=True)(self._prepare)
         watch_keys()
 
-    def incr(self, key: str, expiry: int, amount: int) -> Operation[int]:
+    async def incr(self, key: str, expiry: int, amount: int = 1) -> int:
         cost = _whole_cost(amount)
         if cost == 0:
-            return (yield from self.get(key))
+            return await self._read_count(key)
         if cost < 0:
-            return _count((yield from self._refund(key, counter(key), -cost)))
-        decision = yield from self._decide("check", key, counter(key, expiry), cost)
+            return _count(await self._refund(key, counter(key), -cost))
+        decision = await self._decide("check", key, counter(key, expiry), cost)
         count = _count(decision)
         if decision.remaining is not None:
-            yield from self._remember_count(key, count)
+            await self._remember_count(key, count)
         return count
 
-    def get(self, key: str) -> Operation[int]:
-        return _count((yield from self._decide("peek", key, counter(key), 1)))
+    async def get(self, key: str) -> int:
+        return await self._read_count(key)
 
-    def get_expiry(self, key: str) -> Operation[float]:
-        time_left = yield from self._time_left(key)
+    async def get_expiry(self, key: str) -> float:
+        time_left = await self._time_left(key)
         return time.time() + time_left
 
-    def acquire_entry(self, key: str, limit: int, expiry: int, amount: int) -> Operation[bool]:
+    async def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
         cost = _whole_cost(amount)
         if cost <= 0:  # Redis removes no entries either
             return True
-        decision = yield from self._decide("check", key, log(limit, expiry), cost)
+        decision = await self._decide("check", key, log(limit, expiry), cost)
         self._remember_denial(key, decision, 1)
         if decision.allowed:
             self._clock_guard.record_hit(key, cost, expiry)
@@ -99,82 +87,85 @@ class Operations:
             self._clock_guard.check_denial(key, cost, limit)
         return decision.allowed
 
-    def get_moving_window(self, key: str, limit: int, expiry: int) -> Operation[tuple[float, int]]:
-        entries, time_left = yield from self._usage(key, log(limit, expiry), 1)
+    async def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
+        entries, time_left = await self._usage(key, log(limit, expiry), 1)
         return time.time() + (time_left or expiry) - expiry, entries
 
-    def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int) -> Operation[bool]:
+    async def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
         cost = _whole_cost(amount) * parts_per_hit(limit)
         if cost == 0:
             return True
         if cost < 0:
-            decision = yield from self._refund(key, sliding_counter(limit, expiry), -cost)
+            decision = await self._refund(key, sliding_counter(limit, expiry), -cost)
             return decision.allowed
-        decision = yield from self._decide("check", key, sliding_counter(limit, expiry), cost)
+        decision = await self._decide("check", key, sliding_counter(limit, expiry), cost)
         self._remember_denial(key, decision, parts_per_hit(limit))
         return decision.allowed
 
-    def get_sliding_window(self, key: str, expiry: int) -> Operation[tuple[int, float, int, float]]:
+    async def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
         """Nodes report only the weighted count, so present it as the count of the current window."""
         parsed = parse_key(key)
         if not parsed:
             raise InputError("the sliding window counter needs a key from RateLimitItem.key_for", "key")
         limit, _ = parsed
-        hits, time_left = yield from self._usage(key, sliding_counter(limit, expiry), parts_per_hit(limit))
+        hits, time_left = await self._usage(key, sliding_counter(limit, expiry), parts_per_hit(limit))
         if hits == 0:
             return 0, 0.0, 0, 0.0
         # The strategy takes the last result modulo the expiry, so a whole window would become no wait at all.
         return 0, 0.0, hits, expiry + min(time_left, expiry - 0.001)
 
-    def clear(self, key: str) -> Operation[None]:
+    async def clear(self, key: str) -> None:
         self._used_up.discard(self._key(key))
         try:
             for limit in limits_of(key):
-                yield self._step("reset", key, self._prepared(rate_of(key), **limit))
+                await self._call("reset", self._key(key), _fields(key, self._prepared(rate_of(key), **limit)))
         except Error as error:
             if not self._client._fail_open or isinstance(error, InputError):
                 raise
             self._client._report(error)  # an application may clear a limit at each login
         self._denials.discard(key)
 
-    def check(self) -> Operation[bool]:
-        decision: Decision = yield Step("peek", "health", {"limit": self._configured(counter("health"))})
+    async def check(self) -> bool:
+        decision: Decision = await self._call("peek", "health", {"limit": self._configured(counter("health"))})
         return decision.error is None and decision.reason != "unavailable"
 
-    def report_denial(self, key: str) -> Operation[None]:
+    async def _report_denial(self, key: str) -> None:
         """Make the nodes' statistics show a denial that the library has decided after a peek."""
         if self._denials.repeat(key, "report") is not None:
             return
         fields = self._store_fields.add({"limit": CLOSED_LIMIT, "secret": True}, client_of(key), label_of(rate_of(key)))
         try:
-            decision = yield Step("check", self._key(key), fields)
+            decision = await self._call("check", self._key(key), fields)
         except Error as error:
             self._client._report(error)
         else:
             self._denials.add(key, "report", decision, None)
 
-    def _time_left(self, key: str) -> Operation[float]:
+    async def _read_count(self, key: str) -> int:
+        return _count(await self._decide("peek", key, counter(key), 1))
+
+    async def _time_left(self, key: str) -> float:
         """Return how long a fixed window lasts. A request for the whole limit would have to wait that long."""
-        decision = yield from self._decide("peek", key, counter(key), MAX_COUNT)
+        decision = await self._decide("peek", key, counter(key), MAX_COUNT)
         return decision.retry_after or 0
 
-    def _usage(self, key: str, limit: Limit, hit_cost: int) -> Operation[tuple[int, float]]:
+    async def _usage(self, key: str, limit: Limit, hit_cost: int) -> tuple[int, float]:
         """Return the number of hits, and the time until that number falls."""
         most = int(limit["limit"]) // hit_cost
-        decision = yield from self._decide("peek", key, limit, hit_cost)
+        decision = await self._decide("peek", key, limit, hit_cost)
         self._remember_denial(key, decision, hit_cost)
         if decision.remaining is None:  # the key is exempt or blocked, or the cluster has not decided
             return 0 if decision.allowed else most, decision.retry_after or 0
         left = decision.remaining // hit_cost
         if 0 < left < most:
-            decision = yield from self._decide("peek", key, limit, (left + 1) * hit_cost)
+            decision = await self._decide("peek", key, limit, (left + 1) * hit_cost)
         return most - left, decision.retry_after or 0
 
-    def _refund(self, key: str, limit: Limit, cost: int) -> Operation[Decision]:
+    async def _refund(self, key: str, limit: Limit, cost: int) -> Decision:
         self._used_up.discard(self._key(key))
-        return (yield from self._decide("refund", key, limit, min(cost, int(limit["limit"]))))
+        return await self._decide("refund", key, limit, min(cost, int(limit["limit"])))
 
-    def _decide(self, method: Method, key: str, limit: Limit, cost: int) -> Operation[Decision]:
+    async def _decide(self, method: Method, key: str, limit: Limit, cost: int) -> Decision:
         """Raise an error if nothing was decided, as the Redis storage does, unless the client fails open.
 
         The library may allow a request after an error, so a failure that a flood can cause becomes a denial instead.
@@ -185,7 +176,7 @@ class Operations:
         prepared = self._prepared(rate_of(key), **limit)
         decision: Decision
         try:
-            decision = yield self._step(method, key, prepared, cost=min(cost, MAX_COUNT))
+            decision = await self._call(method, self._key(key), _fields(key, prepared, cost=min(cost, MAX_COUNT)))
         except Error as error:
             decision = self._client._undecided(error)
         if decision.reason == "unavailable":
@@ -198,12 +189,6 @@ class Operations:
         if decision.error and not decision.allowed and not decision.error.overloaded:
             raise decision.error
         return decision
-
-    def _step(self, method: Method, key: str, limit: PreparedLimit, **extra: int) -> Step:
-        fields: Json = {**extra, "limit": limit, "secret": True}
-        if client := client_of(key):
-            fields["client"] = fit(client)
-        return Step(method, self._key(key), fields)
 
     def _prepare(self, rate: Rate, **limit: Unpack[Limit]) -> PreparedLimit:
         """Return the limit that the nodes get for all keys with this rate."""
@@ -221,13 +206,13 @@ class Operations:
             return Decision(allowed=False, retry_after=time_left)
         return self._client._undecided(error)
 
-    def _remember_count(self, key: str, count: int) -> Operation[None]:
+    async def _remember_count(self, key: str, count: int) -> None:
         limit, _ = parse_key(key) or (MAX_COUNT, 0)
         if count < limit:
             self._used_up.discard(self._key(key))
         elif not self._used_up.time_left(self._key(key), _clock.now()):
             with suppress(Error):  # the hit itself has been decided
-                time_left = yield from self._time_left(key)
+                time_left = await self._time_left(key)
                 self._used_up.add(self._key(key), _clock.now() + time_left)
 
     def _remember_denial(self, key: str, decision: Decision, hit_cost: int) -> None:
@@ -249,6 +234,13 @@ class Operations:
 
     def _key(self, key: str) -> str:
         return short_key(self._prefix + key)
+
+
+def _fields(key: str, limit: PreparedLimit, **extra: int) -> Json:
+    fields: Json = {**extra, "limit": limit, "secret": True}
+    if client := client_of(key):
+        fields["client"] = fit(client)
+    return fields
 
 
 def _shows_no_room(method: Method, limit: PreparedLimit, decision: Decision) -> bool:

@@ -5,7 +5,7 @@ async+ringlimits:// for TLS.
 """
 
 import warnings
-from typing import Any, TypeVar, cast
+from typing import Any
 
 from . import _limits_version  # noqa: F401 - comes first, because older versions lack some of the names below
 
@@ -15,15 +15,15 @@ from limits.storage import MovingWindowSupport, SlidingWindowCounterSupport, Sto
 from limits.storage.base import TimestampedSlidingWindow  # marks storages whose windows are aligned with the clock
 
 from ._async_client import AsyncClient
+from ._blocking import run_blocking
 from ._client import Client
 from ._errors import Error
 from ._flask_denials import note_hit, watch_requests
-from ._storage import Operation, Operations
+from ._storage import Method, Operations
 from ._storage_settings import read_settings
+from ._types import Json
 
 __all__ = ["AsyncRinglimitStorage", "RinglimitStorage"]
-
-T = TypeVar("T")
 
 _NO_RESET = "ringlimit cannot reset all keys at once; clear each limit instead"
 _NO_ELASTIC_EXPIRY = "ringlimit does not support fixed-window-elastic-expiry, and counts as fixed-window instead"
@@ -39,7 +39,7 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
         settings = read_settings(Client, uri, {"wrap_exceptions": wrap_exceptions, **options})
         super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
+        self._operations = Operations(settings, self._call_client)
         watch_requests(self, RinglimitStorage._report_denial)
 
     @property
@@ -50,58 +50,49 @@ class RinglimitStorage(Storage, MovingWindowSupport, SlidingWindowCounterSupport
         if elastic_expiry:  # only limits 4 has this strategy
             warnings.warn(_NO_ELASTIC_EXPIRY, stacklevel=2)
         note_hit(key)
-        return self._run(self._operations.incr(key, expiry, amount))
+        return run_blocking(self._operations.incr(key, expiry, amount))
 
     def get(self, key: str) -> int:
-        return self._run(self._operations.get(key))
+        return run_blocking(self._operations.get(key))
 
     def get_expiry(self, key: str) -> float:
-        return self._run(self._operations.get_expiry(key))
+        return run_blocking(self._operations.get_expiry(key))
 
     def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
         note_hit(key)
-        return self._run(self._operations.acquire_entry(key, limit, expiry, amount))
+        return run_blocking(self._operations.acquire_entry(key, limit, expiry, amount))
 
     def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
-        return self._run(self._operations.get_moving_window(key, limit, expiry))
+        return run_blocking(self._operations.get_moving_window(key, limit, expiry))
 
     def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
         note_hit(key)
-        return self._run(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
+        return run_blocking(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
 
     def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
-        return self._run(self._operations.get_sliding_window(key, expiry))
+        return run_blocking(self._operations.get_sliding_window(key, expiry))
 
     def clear_sliding_window(self, key: str, expiry: int) -> None:
-        self._run(self._operations.clear(key))
+        run_blocking(self._operations.clear(key))
 
     def clear(self, key: str) -> None:
-        self._run(self._operations.clear(key))
+        run_blocking(self._operations.clear(key))
 
     def check(self) -> bool:
-        return self._run(self._operations.check())
+        return run_blocking(self._operations.check())
 
     def reset(self) -> int | None:
         raise NotImplementedError(_NO_RESET)
 
     def _report_denial(self, key: str) -> None:
-        self._run(self._operations.report_denial(key))
+        run_blocking(self._operations._report_denial(key))
 
-    def _run(self, operation: Operation[T]) -> T:
-        try:
-            step = next(operation)
-            while True:
-                try:
-                    result = getattr(self.storage, step.method)(step.key, **step.fields)
-                except Error as error:
-                    step = operation.throw(error)
-                else:
-                    step = operation.send(result)
-        except StopIteration as end:
-            return cast(T, end.value)
+    async def _call_client(self, method: Method, key: str, fields: Json) -> Any:
+        return getattr(self.storage, method)(key, **fields)
 
 
 class AsyncRinglimitStorage(
+    Operations,
     aio.storage.Storage,
     aio.storage.MovingWindowSupport,
     aio.storage.SlidingWindowCounterSupport,
@@ -114,9 +105,9 @@ class AsyncRinglimitStorage(
     def __init__(self, uri: str, wrap_exceptions: bool | str | None = None, **options: Any) -> None:
         """The URI lists the nodes, as in async+ringlimit://a:7700,b:7700. The options include those of AsyncClient."""
         settings = read_settings(AsyncClient, uri, {"wrap_exceptions": wrap_exceptions, **options})
-        super().__init__(uri, wrap_exceptions=settings.wrap_exceptions)
+        aio.storage.Storage.__init__(self, uri, wrap_exceptions=settings.wrap_exceptions)
         self.storage = settings.client  # the library's storages use this name, and Flask-Limiter's commands read it
-        self._operations = Operations(settings.client, settings.key_prefix, settings.durability)
+        Operations.__init__(self, settings, self._call_client)
 
     @property
     def base_exceptions(self) -> type[Exception]:
@@ -125,47 +116,13 @@ class AsyncRinglimitStorage(
     async def incr(self, key: str, expiry: int, amount: int = 1, *, elastic_expiry: bool = False) -> int:
         if elastic_expiry:  # only limits 4 has this strategy
             warnings.warn(_NO_ELASTIC_EXPIRY, stacklevel=2)
-        return await self._run(self._operations.incr(key, expiry, amount))
-
-    async def get(self, key: str) -> int:
-        return await self._run(self._operations.get(key))
-
-    async def get_expiry(self, key: str) -> float:
-        return await self._run(self._operations.get_expiry(key))
-
-    async def acquire_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
-        return await self._run(self._operations.acquire_entry(key, limit, expiry, amount))
-
-    async def get_moving_window(self, key: str, limit: int, expiry: int) -> tuple[float, int]:
-        return await self._run(self._operations.get_moving_window(key, limit, expiry))
-
-    async def acquire_sliding_window_entry(self, key: str, limit: int, expiry: int, amount: int = 1) -> bool:
-        return await self._run(self._operations.acquire_sliding_window_entry(key, limit, expiry, amount))
-
-    async def get_sliding_window(self, key: str, expiry: int) -> tuple[int, float, int, float]:
-        return await self._run(self._operations.get_sliding_window(key, expiry))
+        return await super().incr(key, expiry, amount)
 
     async def clear_sliding_window(self, key: str, expiry: int) -> None:
-        await self._run(self._operations.clear(key))
-
-    async def clear(self, key: str) -> None:
-        await self._run(self._operations.clear(key))
-
-    async def check(self) -> bool:
-        return await self._run(self._operations.check())
+        await super().clear(key)
 
     async def reset(self) -> int | None:
         raise NotImplementedError(_NO_RESET)
 
-    async def _run(self, operation: Operation[T]) -> T:
-        try:
-            step = next(operation)
-            while True:
-                try:
-                    result = await getattr(self.storage, step.method)(step.key, **step.fields)
-                except Error as error:
-                    step = operation.throw(error)
-                else:
-                    step = operation.send(result)
-        except StopIteration as end:
-            return cast(T, end.value)
+    async def _call_client(self, method: Method, key: str, fields: Json) -> Any:
+        return await getattr(self.storage, method)(key, **fields)
