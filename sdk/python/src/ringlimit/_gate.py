@@ -8,7 +8,7 @@ from typing import NamedTuple
 from ._errors import OVERLOAD_RETRY_SECONDS, InputError
 from ._identity import HttpRequest, Identity
 from ._keys import KEY_TYPES, id_text, is_address_key
-from ._options import to_whole_seconds
+from ._options import check_function, to_whole_seconds
 from ._shadow import is_shadow
 from ._types import Decision, Fields, Json
 
@@ -74,11 +74,13 @@ class Refusal(Exception):
 
 
 class Gate:
-    def __init__(self, identity: Identity | None, has_own_keys: bool, hold_ttl: int | str) -> None:
+    def __init__(self, identity: Identity | None, hold_ttl: int | str, **functions: object) -> None:
+        for name, function in functions.items():
+            check_function(name, function)
         if identity is not None and not isinstance(identity, Identity):
             raise TypeError(f"identity is {identity!r}; it must be an Identity")
         self._identity = identity or Identity()
-        self._has_own_keys = has_own_keys
+        self._has_own_keys = functions["key"] is not None
         self._per_address = self._identity.uses_only_address()
         self._warned_of_socket = False
         self.hold_ttl = to_whole_seconds("hold_ttl", hold_ttl, _MAX_TTL)
@@ -91,30 +93,25 @@ class Gate:
         key_text = _key_text(own_key) if self._has_own_keys else None
         try:
             key, fields = self._identity.read(request, key_text, own_fields)
+            preflight = self._identity.read_preflight(request, key_text, own_fields)
         except InputError as error:
             if not own_fields or not is_shadow(own_fields):
                 raise _invalid(error) from None
             key = ""
+            preflight = None
             fields = self._identity.read_without_key(request)
             fields["limit"] = own_fields["limit"]
         if "ip" not in fields and not self._warned_of_socket and self._identity.distrusts_socket(request):
             self._warned_of_socket = True
             _logger.warning(_UNTRUSTED_SOCKET)
-        check = {"response": True, "ttl_s": self.hold_ttl, **fields}
+        check = {"response": True, "ttl_s": self.hold_ttl, **(preflight or fields)}
+        if preflight:
+            return check
         if key:
             check["key"] = key
         if network := self._identity.wide_network(key, fields):
             check["client"] = network
         return check
-
-    def read_preflight(self, request: HttpRequest, own_key: OwnKey, own_fields: Fields | None) -> Json | None:
-        """Return the check that replaces the result of read if the request is a CORS preflight."""
-        key_text = _key_text(own_key) if self._has_own_keys else None
-        try:
-            fields = self._identity.read_preflight(request, key_text, own_fields)
-        except InputError:  # read has already dealt with the same error
-            return None
-        return fields and {"response": True, "ttl_s": self.hold_ttl, **fields}
 
     def subject(self, check: Json, own_key: OwnKey, decision: Decision | None) -> Subject:
         key = check.get("key")

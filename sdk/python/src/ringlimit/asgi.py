@@ -15,7 +15,6 @@ from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity, is_preflight
 from ._keys import to_key
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
-from ._options import check_function
 from ._peers import hides_visitor
 from ._types import Decision, Fields, Json
 
@@ -66,10 +65,7 @@ class RateLimitMiddleware:
         """
         if not isinstance(client, AsyncClient):
             raise TypeError("the ASGI middleware needs an AsyncClient")
-        check_function("key", key)
-        check_function("fields", fields)
-        check_function("skip", skip)
-        check_function("handler", handler)
+        self._gate = Gate(identity, hold_ttl, key=key, fields=fields, skip=skip, handler=handler)
         self._app = app
         self._own_prefix = _own_prefix(app)
         self._client = client
@@ -77,7 +73,6 @@ class RateLimitMiddleware:
         self._fields = fields
         self._skip = skip
         self._handler = handler
-        self._gate = Gate(identity, key is not None, hold_ttl)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] not in ("http", "websocket") or (self._skip and await _resolve(self._skip(scope))):
@@ -111,7 +106,6 @@ class RateLimitMiddleware:
         own_key = await _resolve(self._key(scope)) if self._key else None
         own_fields = await _resolve(self._fields(scope)) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
-        check = self._gate.read_preflight(request, own_key, own_fields) or check
         decision = None
         try:
             decision = await self._decide(request, check)

@@ -17,7 +17,6 @@ from ._held_body import SelfClosingBody, settle_on_close
 from ._holds import DEFAULT_TTL
 from ._identity import HttpRequest, Identity
 from ._nesting import MAX_REFUND_WAIT_SECONDS, Layer, take_outer_layers
-from ._options import check_function
 from ._types import Decision, Fields, Json
 
 __all__ = ["Denial", "RateLimitMiddleware"]
@@ -57,17 +56,13 @@ class RateLimitMiddleware:
             raise TypeError("the WSGI middleware needs a Client")
         if any(map(inspect.iscoroutinefunction, (handler, skip, key, fields))):
             raise TypeError("in the WSGI middleware, handler, skip, key and fields must not be async")
-        check_function("key", key)
-        check_function("fields", fields)
-        check_function("skip", skip)
-        check_function("handler", handler)
+        self._gate = Gate(identity, hold_ttl, key=key, fields=fields, skip=skip, handler=handler)
         self._app = app
         self._client = client
         self._key = key
         self._fields = fields
         self._skip = skip
         self._handler = handler
-        self._gate = Gate(identity, key is not None, hold_ttl)
 
     def __call__(self, environ: WSGIEnvironment, start_response: StartResponse) -> Iterable[bytes]:
         if self._skip and self._skip(environ):
@@ -102,7 +97,6 @@ class RateLimitMiddleware:
         own_key = self._key(environ) if self._key else None
         own_fields = self._fields(environ) if self._fields else None
         check = self._gate.read(request, own_key, own_fields)
-        check = self._gate.read_preflight(request, own_key, own_fields) or check
         decision = None
         try:
             decision = self._decide(request, check)
