@@ -25,6 +25,7 @@ from ringlimit import (
     UnavailableError,
 )
 from ringlimit._deadline import Deadline
+from ringlimit._exchange import SETTLES
 
 SINGLE = "GET /single"
 SLOTS = Limit(name="many-slots", algorithm="concurrency", limit=100_000)
@@ -350,8 +351,8 @@ def test_settles_behind_an_unanswered_batch_go_to_the_background(connect: Connec
         results.append(pool.submit(holds[1].settle))
         wait_until(lambda: len(requests) == 7)
         results += [pool.submit(hold.settle) for hold in holds[2:]]
-        batcher = client._settles if isinstance(client, Client) else next(iter(client._states.values())).settles
-        wait_until(lambda: len(batcher._queue) == 3)
+        batchers = client._batchers if isinstance(client, Client) else next(iter(client._states.values())).batchers
+        wait_until(lambda: len(batchers[SETTLES]._queue) == 3)
         release.set()
         assert not any(result.result() for result in results)
     assert (len(requests), len(client._settle_retries._queue)) == (7, 5)

@@ -13,7 +13,8 @@ from blocking import Connect
 from cluster import wait_until
 from fake_node import Reply, Request, allow_all, fake_node
 
-from ringlimit import AsyncClient, Decision, Error, Limit, UnavailableError, _clock
+from ringlimit import AsyncClient, Client, Decision, Error, Limit, UnavailableError, _clock
+from ringlimit._blocking import run_blocking
 from ringlimit._dialing import Dialing
 from ringlimit._refunds import Refund
 from ringlimit._turns import ThreadTurns
@@ -130,7 +131,10 @@ def test_refund_of_a_middleware_gets_a_whole_deadline_after_those_ahead_have_hun
         client = connect([address], deadline=2, on_error=errors.append)
         refunds = [Refund({"key": "k"}, decision, includes_address_rules=False) for _ in range(12)]
         try:
-            list(pool.map(client._send_refund, refunds))
+            if isinstance(client, Client):
+                list(pool.map(run_blocking, map(client._send_refund, refunds)))
+            else:
+                list(pool.map(client._send_refund, refunds))
         finally:
             resumed.set()
     assert len(errors) == 8

@@ -1,28 +1,16 @@
 """The asyncio client."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from contextlib import asynccontextmanager, suppress
 from typing import Any, Self, TypeVar, Unpack
 
 from ._alarm import TaskAlarm
 from ._async_batcher import AsyncBatcher, Background
 from ._async_transport import AsyncTransport
-from ._calls import Calls
+from ._calls import BATCHED_ENDPOINTS, Calls
 from ._errors import Error
-from ._exchange import (
-    CHECKS,
-    OMITTED,
-    RESERVES,
-    SETTLES,
-    UNBATCHED_PATHS,
-    Batch,
-    Call,
-    Entry,
-    Exchange,
-    Omitted,
-    encode,
-)
+from ._exchange import CHECKS, OMITTED, UNBATCHED_PATHS, Batch, Endpoint, Exchange, Omitted
 from ._group import BaseGroup
 from ._holds import WAITING_TTL, BaseHold
 from ._keys import Key
@@ -33,7 +21,7 @@ from ._refunds import Refund
 from ._requests import prepare
 from ._turns import TaskTurns
 from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage
-from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter
+from ._waiter import Answer, Waiter
 from ._waiting import Wait
 
 T = TypeVar("T")
@@ -49,10 +37,8 @@ class _LoopState:
     def __init__(self, monitor: Monitor, release: Callable[[str], Coroutine[Any, Any, object]]) -> None:
         self.transport = AsyncTransport(monitor)
         self.background = Background(release)
-        self.checks = AsyncBatcher(CHECKS, self.transport, self.background)
-        self.reserves = AsyncBatcher(RESERVES, self.transport, self.background)
-        self.settles = AsyncBatcher(SETTLES, self.transport, self.background)
-        self.waiters = AsyncBatcher(ACQUIRE, self.transport, self.background)
+        self.batchers = {each: AsyncBatcher(each, self.transport, self.background) for each in BATCHED_ENDPOINTS}
+        self.checks: AsyncBatcher[Decision] = self.batchers[CHECKS]
         self.turns = {path: TaskTurns(monitor.timeout, self.transport.clock.now) for path in UNBATCHED_PATHS}
         self.queues = Queues()
 
@@ -170,30 +156,35 @@ class AsyncClient(Calls["AsyncHold"]):
         await asyncio.sleep(seconds)
 
     async def _wait(self, waiter: Waiter) -> Answer:
-        return await Wait(self, self._state().queues, _TaskCaller(self), waiter).until_allowed()
+        return await Wait(self, self._state().queues, TaskAlarm(), waiter).until_allowed()
 
-    async def _send(self, exchange: Exchange[T]) -> T:
+    async def _send(self, exchange: Exchange[T], seconds: float) -> T:
         transport = self._state().transport
-        return await transport.send(exchange, transport.deadline() + exchange.open_for)
+        return await transport.send(exchange, transport.clock.now() + seconds + exchange.open_for)
 
-    async def _send_in_turn(self, call: Call[T]) -> T:
-        state = self._state()
-        async with state.turns[call.path].take() as seconds:
-            return await state.transport.send(call, state.transport.clock.now() + seconds + call.open_for)
+    async def _send_batched(self, endpoint: Endpoint[T], request: Json) -> T:
+        batcher: AsyncBatcher[T] = self._state().batchers[endpoint]
+        return await batcher.send(request)
 
-    async def _send_reserve(self, request: Json) -> Decision:
-        return await self._state().reserves.send(request)
+    async def _take_turn(self, path: bytes, send: Callable[[float], Awaitable[T]]) -> T:
+        async with self._state().turns[path].take() as seconds:
+            return await send(seconds)
 
-    async def _send_settle(self, request: Json) -> bool:
-        return await self._state().settles.send(request)
-
-    async def _send_refund(self, refund: Refund) -> None:
-        """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
+    async def _send_open(self, batch: Batch[Answer]) -> None:
+        background = self._state().background
+        sending = asyncio.create_task(super()._send_open(batch))
         try:
-            async with self._state().turns[b"/v1/refund"].take():
-                await self._try_refund(refund)
-        except Error as error:
-            self._report(error)
+            await asyncio.shield(sending)
+        except asyncio.CancelledError:
+            background.start(self._withdraw(sending, batch))
+            raise
+
+    async def _withdraw(self, sending: asyncio.Task[None], batch: Batch[Answer]) -> None:
+        """Close the request, which tells the node that the caller has gone."""
+        with suppress(Error, TimeoutError):
+            await asyncio.wait_for(sending, _LAST_ANSWER_SECONDS)
+        for hold_id in batch.entries[0].take_hold_ids():
+            await self._release(hold_id)
 
 
 class AsyncHold(BaseHold):
@@ -219,12 +210,7 @@ class AsyncHold(BaseHold):
     def _undo(self, refund: Refund | None) -> list[asyncio.Task[object]]:
         """End the hold at no cost, and send the refund. Return the tasks that wait for the node."""
         background = self._client._state().background
-        tasks: list[asyncio.Task[object]] = []
-        if request := self._end(0):
-            tasks.append(background.start(self._send(request)))
-        if refund:
-            tasks.append(background.start(self._client._send_refund(refund)))
-        return tasks
+        return [background.start(job()) for job in self._undo_jobs(refund)]
 
 
 class AsyncGroup(BaseGroup[AsyncClient]):
@@ -256,29 +242,3 @@ class AsyncGroup(BaseGroup[AsyncClient]):
     async def pause(self, key: Key, seconds: float) -> None:
         """Keep the waiting calls of all processes from these limits, for up to an hour. A failure raises an Error."""
         await self._client._pause(self._checks(key), seconds)
-
-
-class _TaskCaller(TaskAlarm):
-    def __init__(self, client: AsyncClient) -> None:
-        super().__init__()
-        self._client = client
-
-    async def ask(self, request: Json, *, is_open: bool) -> Answer:
-        state = self._client._state()
-        if not is_open:
-            return await state.waiters.send(request)
-        entry: Entry[Answer] = Entry(encode(request))
-        sending = asyncio.create_task(self._client._send(Batch(ACQUIRE, [entry], LONGEST_OPEN_SECONDS)))
-        try:
-            await asyncio.shield(sending)
-        except asyncio.CancelledError:
-            state.background.start(self._withdraw(sending, entry))
-            raise
-        return entry.result()
-
-    async def _withdraw(self, sending: asyncio.Task[None], entry: Entry[Answer]) -> None:
-        """Close the request, which tells the node that the caller has gone."""
-        with suppress(Error, TimeoutError):
-            await asyncio.wait_for(sending, _LAST_ANSWER_SECONDS)
-        for hold_id in entry.take_hold_ids():
-            await self._client._release(hold_id)

@@ -4,13 +4,14 @@ Each client has its own _check, because running a coroutine would add to the cos
 """
 
 from abc import abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
-from typing import Generic, TypeVar
+from functools import partial
+from typing import Any, Generic, TypeVar
 
 from ._base_client import BaseClient
 from ._errors import DeniedError, Error, InputError
-from ._exchange import Call, Exchange, Omitted, key_field
+from ._exchange import CHECKS, RESERVES, SETTLES, Batch, Call, Endpoint, Exchange, Omitted, key_field
 from ._holds import DEFAULT_TTL, WAITING_TTL, BaseHold
 from ._keys import Key
 from ._numbers import to_cost, to_number
@@ -29,10 +30,12 @@ from ._types import (
     parse_reset,
     parse_usage,
 )
-from ._waiter import Answer, Waiter, waiter_for_check
+from ._waiter import ACQUIRE, Answer, Waiter, waiter_for_check
 
 T = TypeVar("T")
 HoldT = TypeVar("HoldT", bound=BaseHold)
+
+BATCHED_ENDPOINTS: tuple[Endpoint[Any], ...] = (CHECKS, RESERVES, SETTLES, ACQUIRE)
 
 # A node waits this long for the owners to confirm a pause.
 _PAUSE_ANSWER_SECONDS = 2.0
@@ -52,7 +55,7 @@ class Calls(BaseClient, Generic[HoldT]):
             return await self._acquire(Waiter([request], timeout, ttl), ttl)
         request = {**request, "ttl_s": ttl}
         try:
-            decision = await self._send_reserve(without_none(prepare(request, self._name_prefix)))
+            decision = await self._send_batched(RESERVES, without_none(prepare(request, self._name_prefix)))
         except Error as error:
             decision = self._failed(request, error)
         if not decision.allowed:
@@ -72,7 +75,7 @@ class Calls(BaseClient, Generic[HoldT]):
 
     async def _settle(self, request: Json) -> bool:
         try:
-            return await self._send_settle(request)
+            return await self._send_batched(SETTLES, request)
         except InputError:
             raise
         except Error as error:
@@ -87,10 +90,17 @@ class Calls(BaseClient, Generic[HoldT]):
         call = Call(b"/v1/refund", prepare(request, self._name_prefix), parse_decision)
         return await self._send_in_turn(call)
 
+    async def _send_refund(self, refund: Refund) -> None:
+        """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
+        try:
+            await self._take_turn(b"/v1/refund", lambda _: self._try_refund(refund))
+        except Error as error:
+            self._report(error)
+
     async def _try_refund(self, refund: Refund) -> None:
         if call := refund.call(self._nodes.order, self._name_prefix):
             try:
-                await self._send(call)
+                await self._send(call, self._timeout)
             except InputError as error:
                 refund.drop_unknown_tier(error)
                 await self._try_refund(refund)
@@ -120,6 +130,13 @@ class Calls(BaseClient, Generic[HoldT]):
         call.open_for = _PAUSE_ANSWER_SECONDS
         await self._send_in_turn(call)
 
+    async def _send_in_turn(self, call: Call[T]) -> T:
+        return await self._take_turn(call.path, partial(self._send, call))
+
+    async def _send_open(self, batch: Batch[Answer]) -> None:
+        """Send the request of a waiting caller, which the node may keep open."""
+        await self._send(batch, self._timeout)
+
     @abstractmethod
     def _new_hold(self, decision: Decision, ttl: int) -> HoldT: ...
 
@@ -130,13 +147,11 @@ class Calls(BaseClient, Generic[HoldT]):
     async def _wait(self, waiter: Waiter) -> Answer: ...
 
     @abstractmethod
-    async def _send(self, exchange: Exchange[T]) -> T: ...
+    async def _send(self, exchange: Exchange[T], seconds: float) -> T: ...
 
     @abstractmethod
-    async def _send_in_turn(self, call: Call[T]) -> T: ...
+    async def _send_batched(self, endpoint: Endpoint[T], request: Json) -> T: ...
 
     @abstractmethod
-    async def _send_reserve(self, request: Json) -> Decision: ...
-
-    @abstractmethod
-    async def _send_settle(self, request: Json) -> bool: ...
+    async def _take_turn(self, path: bytes, send: Callable[[float], Awaitable[T]]) -> T:
+        """Wait for a turn, and call send with the seconds that are left."""

@@ -2,7 +2,7 @@
 
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from typing import Self, TypeVar, Unpack
@@ -10,24 +10,12 @@ from typing import Self, TypeVar, Unpack
 from ._alarm import ThreadAlarm
 from ._batcher import Batcher, Releaser
 from ._blocking import run_blocking
-from ._calls import Calls
+from ._calls import BATCHED_ENDPOINTS, Calls
 from ._deadline import Deadline
 from ._errors import Error, UnavailableError
-from ._exchange import (
-    CHECKS,
-    OMITTED,
-    RESERVES,
-    SETTLES,
-    UNBATCHED_PATHS,
-    Batch,
-    Call,
-    Entry,
-    Exchange,
-    Omitted,
-    encode,
-)
+from ._exchange import CHECKS, OMITTED, UNBATCHED_PATHS, Endpoint, Exchange, Omitted
 from ._group import BaseGroup
-from ._holds import WAITING_TTL, BaseHold
+from ._holds import WAITING_TTL, BaseHold, Job
 from ._keys import Key
 from ._numbers import Number
 from ._queue import Queues
@@ -35,7 +23,7 @@ from ._refunds import Refund
 from ._requests import prepare
 from ._turns import ThreadTurns
 from ._types import Decision, Fields, Json, Limit, Quota, Reset, Usage
-from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter
+from ._waiter import Answer, Waiter
 from ._waiting import Wait
 
 T = TypeVar("T")
@@ -126,10 +114,8 @@ class Client(Calls["Hold"]):
     def _init_connections(self) -> None:
         super()._init_connections()
         self._releaser = Releaser(lambda hold_id: run_blocking(self._release(hold_id)))
-        self._checks = Batcher(CHECKS, self._transport, self._releaser)
-        self._reserves = Batcher(RESERVES, self._transport, self._releaser)
-        self._settles = Batcher(SETTLES, self._transport, self._releaser)
-        self._waiters = Batcher(ACQUIRE, self._transport, self._releaser)
+        self._batchers = {each: Batcher(each, self._transport, self._releaser) for each in BATCHED_ENDPOINTS}
+        self._checks: Batcher[Decision] = self._batchers[CHECKS]
         self._turns = {path: ThreadTurns(self._timeout) for path in UNBATCHED_PATHS}
         self._queues = Queues()
 
@@ -148,32 +134,21 @@ class Client(Calls["Hold"]):
 
     async def _wait(self, waiter: Waiter) -> Answer:
         self._notice_fork()
-        return await Wait(self, self._queues, _ThreadCaller(self), waiter).until_allowed()
+        return await Wait(self, self._queues, ThreadAlarm(), waiter).until_allowed()
 
-    async def _send(self, exchange: Exchange[T]) -> T:
-        return self._send_blocking(exchange)
-
-    async def _send_in_turn(self, call: Call[T]) -> T:
+    async def _send(self, exchange: Exchange[T], seconds: float) -> T:
         self._notice_fork()
-        with self._turns[call.path].take() as seconds:
-            return self._transport.send(call, Deadline(seconds + call.open_for))
+        return self._transport.send(exchange, Deadline(seconds + exchange.open_for))
 
-    async def _send_reserve(self, request: Json) -> Decision:
+    async def _send_batched(self, endpoint: Endpoint[T], request: Json) -> T:
         self._notice_fork()
-        return self._reserves.send(request)
+        batcher: Batcher[T] = self._batchers[endpoint]
+        return batcher.send(request)
 
-    async def _send_settle(self, request: Json) -> bool:
+    async def _take_turn(self, path: bytes, send: Callable[[float], Awaitable[T]]) -> T:
         self._notice_fork()
-        return self._settles.send(request)
-
-    def _send_refund(self, refund: Refund) -> None:
-        """No request waits for the refund, so its deadline starts with its turn, even if those ahead have hung."""
-        self._notice_fork()
-        try:
-            with self._turns[b"/v1/refund"].take():
-                run_blocking(self._try_refund(refund))
-        except Error as error:
-            self._report(error)
+        with self._turns[path].take() as seconds:
+            return await send(seconds)
 
     def _start_threads(self, jobs: list[Callable[[], object]]) -> list[threading.Thread]:
         try:
@@ -205,12 +180,7 @@ class Hold(BaseHold):
 
     def _undo(self, refund: Refund | None) -> list[threading.Thread]:
         """End the hold at no cost, and send the refund. Return the threads that wait for the node."""
-        jobs: list[Callable[[], object]] = []
-        if request := self._end(0):
-            jobs.append(lambda: run_blocking(self._send(request)))
-        if refund:
-            jobs.append(partial(self._client._send_refund, refund))
-        return self._client._start_threads(jobs)
+        return self._client._start_threads([partial(_run_job, job) for job in self._undo_jobs(refund)])
 
 
 class Group(BaseGroup[Client]):
@@ -244,14 +214,5 @@ class Group(BaseGroup[Client]):
         run_blocking(self._client._pause(self._checks(key), seconds))
 
 
-class _ThreadCaller(ThreadAlarm):
-    def __init__(self, client: Client) -> None:
-        super().__init__()
-        self._client = client
-
-    async def ask(self, request: Json, *, is_open: bool) -> Answer:
-        if not is_open:
-            return self._client._waiters.send(request)
-        entry: Entry[Answer] = Entry(encode(request))
-        self._client._send_blocking(Batch(ACQUIRE, [entry], LONGEST_OPEN_SECONDS))
-        return entry.result()
+def _run_job(job: Job) -> None:
+    run_blocking(job())

@@ -4,7 +4,8 @@ import logging
 import math
 import threading
 from abc import abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
@@ -12,6 +13,7 @@ from . import _clock
 from ._errors import Error, InputError, NodeError
 from ._exchange import Call
 from ._numbers import Number, to_cost
+from ._refunds import Refund
 from ._types import Decision, Json, parse_unknown_holds
 
 if TYPE_CHECKING:
@@ -23,6 +25,8 @@ WAITING_TTL = 15
 
 _MAX_HOLDS_PER_CALL = 1000
 _RENEWALS_PER_TTL = 3
+
+Job = Callable[[], Coroutine[Any, Any, object]]
 
 _logger = logging.getLogger("ringlimit")
 
@@ -49,6 +53,15 @@ class BaseHold:
         except BaseException:
             await self._settle(0)  # the request has never run
             raise
+
+    def _undo_jobs(self, refund: Refund | None) -> list[Job]:
+        """Return the jobs that end the hold at no cost, and send the refund."""
+        jobs: list[Job] = []
+        if request := self._end(0):
+            jobs.append(partial(self._send, request))
+        if refund:
+            jobs.append(partial(self._client._send_refund, refund))
+        return jobs
 
     def _end(self, cost: Number | None) -> Json | None:
         """Return the request that settles the hold, or None if nothing is held. Pass it to _send."""

@@ -2,14 +2,16 @@
 
 import math
 import random
-from typing import Protocol
+from typing import Any
 
 from . import _clock
-from ._base_client import BaseClient
+from ._alarm import TaskAlarm, ThreadAlarm
+from ._calls import Calls
 from ._errors import DeniedError, Error, InputError, is_lasting
+from ._exchange import Batch, Entry, encode
 from ._queue import Place, Queue, Queues
 from ._types import Decision, Json
-from ._waiter import Answer, Waiter, cost_of, queue_name
+from ._waiter import ACQUIRE, LONGEST_OPEN_SECONDS, Answer, Waiter, cost_of, queue_name
 
 _FIRST_BACKOFF_SECONDS = 0.1
 _LAST_BACKOFF_SECONDS = 1.0
@@ -21,24 +23,13 @@ _FAIL_OPEN_WIDTH = 32
 _random = random.SystemRandom()
 
 
-class Caller(Protocol):
-    """How a thread or a task sleeps and sends. A thread's methods block, so they never suspend a coroutine."""
-
-    def wake(self) -> None:
-        """End the current sleep, or else the next one."""
-
-    async def sleep(self, seconds: float) -> None: ...
-
-    async def ask(self, request: Json, *, is_open: bool) -> Answer: ...
-
-
 class Wait:
     """One caller's way through its queue, and its requests to the nodes."""
 
-    def __init__(self, client: BaseClient, queues: Queues, caller: Caller, waiter: Waiter) -> None:
+    def __init__(self, client: Calls[Any], queues: Queues, alarm: ThreadAlarm | TaskAlarm, waiter: Waiter) -> None:
         self._client = client
         self._queues = queues
-        self._caller = caller
+        self._alarm = alarm
         self._waiter = waiter
         self._end = waiter.deadline(_clock.now())
         self._is_dry_run = waiter.is_dry_run()
@@ -49,7 +40,7 @@ class Wait:
             request = self._waiter.request(self._client._name_prefix, self._client._fail_open)
         except InputError as error:
             return Answer(self._decide_failure(error))
-        place = Place(cost_of(request), "hold" in request, self._deadline(), self._caller.wake)
+        place = Place(cost_of(request), "hold" in request, self._deadline(), self._alarm.wake)
         needs_no_queue = self._is_dry_run or (place.cost == 0 and not place.holds)
         with self._queues.joined(place if needs_no_queue else queue_name(request), place, _clock.now()) as queue:
             await self._reach_front(queue, place)
@@ -57,7 +48,7 @@ class Wait:
 
     async def _reach_front(self, queue: Queue, place: Place) -> None:
         while not place.may_ask and not place.is_dismissed:
-            await self._caller.sleep(place.deadline - _clock.now())
+            await self._alarm.sleep(place.deadline - _clock.now())
             if _clock.now() >= place.deadline:
                 queue.expire(place)
         if place.denial is not None and (place.is_dismissed or _clock.now() > self._deadline()):
@@ -89,7 +80,11 @@ class Wait:
 
     async def _ask(self, request: Json, is_open: bool, backoff: float) -> Answer:
         try:
-            return await self._caller.ask(request, is_open=is_open)
+            if not is_open:
+                return await self._client._send_batched(ACQUIRE, request)
+            entry: Entry[Answer] = Entry(encode(request))
+            await self._client._send_open(Batch(ACQUIRE, [entry], LONGEST_OPEN_SECONDS))
+            return entry.result()
         except Error as error:
             decision = self._decide_failure(error)
             if decision.allowed:
@@ -106,4 +101,4 @@ class Wait:
 
     async def _sleep_until(self, end: float) -> None:
         while (seconds := end - _clock.now()) > 0:
-            await self._caller.sleep(seconds)
+            await self._alarm.sleep(seconds)
