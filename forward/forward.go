@@ -16,7 +16,7 @@
 //
 //	one, request, each  one call; those of one request; independent ones
 //	plan                owners, and what the deny cache knows
-//	round               each owner is handed its calls
+//	dispatch            each owner is handed its calls
 //	answers             the answers are waited for
 //	search              what nobody has counted is asked anew
 //	look, onfailure     calls without an owner's answer go to package forward/fallback
@@ -57,19 +57,6 @@ type Local interface {
 	// to: their caller has given up, and they are not counted any more. Late has the answers
 	// to those that were counted before, unless their charges still wait for a replica.
 	Cancel(partition int, late owner.Late)
-}
-
-// Fallback counts for on_failure: a node's *shares.Table, or an *owner.Table that holds its one partition.
-// A check for which it has no room is denied.
-type Fallback interface {
-	Decide(now int64, c *owner.Call, v *limit.Verdict) error
-}
-
-// Known is the counters that this node has, of whatever partitions: its *owner.Table.
-type Known interface {
-	// Refuses answers a Take or a Peek into v if the counter, as it was when this node last
-	// heard of it, does not allow it.
-	Refuses(now int64, c *owner.Call, v *limit.Verdict) bool
 }
 
 // Peer is the way to one other node.

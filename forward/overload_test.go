@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/forward/fallback"
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/overload/admission"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
@@ -92,7 +91,7 @@ func TestOnlyAnOverloadStopsTallies(t *testing.T) {
 			peer.silence.Store(int64(test.silence))
 			f := newFixture(t, nil)
 			f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
-			time.Sleep(copies.TakeoverTime)
+			time.Sleep(fallback.TakeoverTime)
 			if test.overloaded {
 				f.overload()
 			}
@@ -175,7 +174,7 @@ func TestANodeWithoutPeersSeesNoOverload(t *testing.T) {
 		charge := algorithm.Charge{Counter: []byte("alice"), Rule: daily(t, 1000), Cost: 1}
 		for _, state := range []string{"without a ring", "alone in its ring"} {
 			for range 2 * mostLateCallsWhenBusy {
-				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), lookAgain+time.Millisecond)
+				ctx, cancel := context.WithTimeout(admission.OnBusyNode(t.Context()), searchPause+time.Millisecond)
 				f.Decide(ctx, &charge)
 				cancel()
 			}
@@ -201,10 +200,10 @@ func TestAnOverloadedStandbyHeedsItsOwnTally(t *testing.T) {
 		peer := new(latePeer)
 		f.publish(t, map[membership.NodeID]Peer{other: peer, third: peer})
 		call := unitOf(f.nameWithStandby(t, other, self), daily(t, 12))
-		call.ID = f.cfg.Place.ID(call.Counter)
+		call.ID = f.cfg.Seed.ID(call.Counter)
 		call.Partition, _, _ = f.Locate(call.Counter)
 		for range 12 {
-			look := copies.Look(&call)
+			look := fallback.Look(&call)
 			if v, err := answer(replicas, &look); err != nil || !v.Allowed {
 				t.Fatal(v, err)
 			}

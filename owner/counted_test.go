@@ -12,7 +12,7 @@ import (
 func reportOf(c *Call, serial uint64, cost int64) *Call {
 	report := *c
 	report.Mode, report.Cost, report.Age = algorithm.Settle, cost, 1
-	report.Hold = algorithm.HoldRef{Holder: 9, Serial: serial, Kind: algorithm.Exact}
+	report.Hold = algorithm.HoldRef{Requester: 9, Serial: serial, Kind: algorithm.Exact}
 	return &report
 }
 
@@ -49,7 +49,7 @@ func TestTheNextOwnerCountsEachReportOnce(t *testing.T) {
 		t.Errorf("%d of 100 remain after %d reports", v.Remaining, replicated+1)
 	}
 	standby.Sweep(start+int64(rememberReportsFor)+1, 1)
-	if kept := standby.partitions[0].reports.byCounter; len(kept) > 0 {
+	if kept := standby.partitions[0].reports.byCounter.m; len(kept) > 0 {
 		t.Errorf("the replica keeps old reports: %v", kept)
 	}
 	check(t, standby)
@@ -66,6 +66,6 @@ func TestBatchesStopCarryingConfirmedReports(t *testing.T) {
 			t.Fatalf("the batch has the reports %v, want %d", got, want)
 		}
 		now += int64(time.Second)
-		holder.CompareHolds(now, report.Hold.Holder, nil) // the sender waits for no answer
+		holder.CompareHolds(now, report.Hold.Requester, nil) // the sender waits for no answer
 	}
 }

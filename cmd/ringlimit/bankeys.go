@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -13,6 +12,7 @@ import (
 
 	adminapi "github.com/ringlimit/ringlimit/internal/admin"
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/rules"
 )
 
@@ -26,10 +26,7 @@ func keyEntries(keys []string) (entries []rules.ListEntry) {
 	return entries
 }
 
-func isForbidden(err error) bool {
-	refused, ok := errors.AsType[*apiclient.Error](err)
-	return ok && refused.Status == http.StatusForbidden
-}
+func isForbidden(err error) bool { return apiclient.HasStatus(err, http.StatusForbidden) }
 
 // visitorBits is the prefix length of an IPv6 visitor's network.
 const visitorBits = 64
@@ -67,8 +64,8 @@ func entriesWithReason(ctx context.Context, node *apiclient.Client, reason strin
 		}
 		for _, ban := range bansOf(ctx, node, e) { // the entry shows only the reason of its longest ban
 			switch {
-			case ban.Source == adminapi.RuleFileBan || !hasReason(ban, reason):
-			case isKey || ban.Source == adminapi.ManualBan && isOneVisitor(e.IP):
+			case ban.Source == lists.RuleFileBan || !hasReason(ban, reason):
+			case isKey || ban.Source == lists.ManualBan && isOneVisitor(e.IP):
 				entries = append(entries, e)
 			case refusal != nil:
 				return nil, refusal
@@ -84,7 +81,7 @@ func bansOf(ctx context.Context, node *apiclient.Client, stored rules.ListEntry)
 	if len(bans) > 0 || stored.Expired(time.Now()) {
 		return bans
 	}
-	return []adminapi.Ban{{Source: adminapi.ManualBan, Reason: stored.Reason, Until: stored.Until}}
+	return []adminapi.Ban{{Source: lists.ManualBan, Reason: stored.Reason, Until: stored.Until}}
 }
 
 func hasReason(ban adminapi.Ban, reason string) bool {
@@ -93,19 +90,16 @@ func hasReason(ban adminapi.Ban, reason string) bool {
 
 // manualBan returns the active ban that a PUT of the entry would replace.
 func manualBan(ctx context.Context, node *apiclient.Client, entry rules.ListEntry) (ban adminapi.Ban, exists bool, err error) {
-	body, err := node.Get(ctx, adminapi.EntityPath(blockName(entry)))
-	if apiclient.IsNotFound(err) {
+	var stored rules.ListEntry
+	_, err = node.Get(ctx, adminapi.EntityPath(blockName(entry)), &stored)
+	if apiclient.HasStatus(err, http.StatusNotFound) {
 		return ban, false, nil
 	}
 	if err != nil {
 		return ban, false, err
 	}
-	var stored rules.ListEntry
-	if err := node.Decode(body, &stored); err != nil {
-		return ban, false, err
-	}
 	bans := bansOf(ctx, node, stored)
-	i := slices.IndexFunc(bans, func(ban adminapi.Ban) bool { return ban.Source == adminapi.ManualBan })
+	i := slices.IndexFunc(bans, func(ban adminapi.Ban) bool { return ban.Source == lists.ManualBan })
 	if i < 0 {
 		return ban, false, nil
 	}
@@ -172,7 +166,7 @@ func unbanEach(ctx context.Context, node *apiclient.Client, entries []rules.List
 		if unbanned.Ended {
 			result.Removed++
 		}
-		if len(unbanned.Bans) > 0 && !adminapi.HasSource(unbanned.Bans, adminapi.ManualBan) {
+		if len(unbanned.Bans) > 0 && !adminapi.HasSource(unbanned.Bans, lists.ManualBan) {
 			result.StillBlocked++
 		}
 	}

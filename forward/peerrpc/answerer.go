@@ -12,7 +12,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/transport/dataconn"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // answerer answers the calls of one stream.
@@ -105,7 +104,7 @@ func canDelay(c *owner.Call, r *owner.Result) bool {
 	slack := algorithm.Slack(c.Rule.Spec)
 	hasCopies := slack >= 0
 	hasRoom := r.Verdict.Remaining > max(c.Cost, slack)
-	return r.Taken && c.Kind() == callkind.Check && !c.FailsClosed && hasCopies && hasRoom
+	return r.Taken && c.Kind() == owner.KindCheck && !c.FailsClosed && hasCopies && hasRoom
 }
 
 // postLate sends a late answer without waking sendLate, and reports whether it could. It is called under
@@ -266,7 +265,7 @@ func (d *frameDecider) add(r *record, claim *owner.Claim) error {
 	if err != nil {
 		return err
 	}
-	id := d.cfg.Place.ID(r.name)
+	id := d.cfg.Seed.ID(r.name)
 	d.calls = append(d.calls, owner.Call{}) // in place: a literal would be made elsewhere and copied
 	c := &d.calls[len(d.calls)-1]
 	c.ID, c.Partition, c.Joined, c.Shadow = id, d.cfg.Partition(id.Hi), r.joined, r.shadow
@@ -290,27 +289,14 @@ func (d *frameDecider) rule(r *record) (*algorithm.Rule, error) {
 	if rule := d.brought[r.rule]; rule != nil {
 		return rule, nil
 	}
-	rule, err := ruleOf(r)
-	if err != nil {
-		return nil, err
+	rule, err := algorithm.ParseRule(r.body)
+	if err != nil || rule.ID() != r.rule { // another name for it would count it twice
+		return nil, forward.ErrRejected
 	}
 	if d.brought == nil || len(d.brought) == maxBrought {
 		d.brought = map[algorithm.RuleID]*algorithm.Rule{}
 	}
 	d.brought[r.rule] = rule
-	return rule, nil
-}
-
-// ruleOf reads the record's body.
-func ruleOf(r *record) (*algorithm.Rule, error) {
-	spec, err := algorithm.ParseSpec(r.body)
-	if err != nil {
-		return nil, forward.ErrRejected
-	}
-	rule, err := algorithm.NewRule(spec)
-	if err != nil || rule.ID() != r.rule {
-		return nil, forward.ErrRejected // another name for it would count it twice
-	}
 	return rule, nil
 }
 

@@ -6,9 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/ringlimit/ringlimit/forward/peerrpc/peerpb"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/lease/borrow"
@@ -26,11 +23,8 @@ type Lender interface {
 
 // Lease implements the peer protocol.
 func (s *Server) Lease(ctx context.Context, in *peerpb.LeaseRequests) (*peerpb.LeaseReplies, error) {
-	if _, err := s.admit(ctx); err != nil {
+	if _, err := s.admitTo(ctx, s.cfg.Lender != nil, "grant leases"); err != nil {
 		return nil, err
-	}
-	if s.cfg.Lender == nil {
-		return nil, status.Error(codes.Unimplemented, "this node does not grant leases")
 	}
 	return leaserpc.Serve(ctx, in, s.Lend)
 }
@@ -98,7 +92,7 @@ func closedInTime(ctx context.Context, c <-chan struct{}) bool {
 
 // lend answers a request from this node's table, or names the old holder that has to answer it.
 func (s *Server) lend(r *borrow.Request) (_ *borrow.Reply, replicated <-chan struct{}, holder membership.NodeID) {
-	c := owner.Call{ID: s.cfg.Place.ID(r.Counter), Charge: algorithm.Charge{Counter: r.Counter}}
+	c := owner.Call{ID: s.cfg.Seed.ID(r.Counter), Charge: algorithm.Charge{Counter: r.Counter}}
 	if r.Region {
 		c.Rule = s.cfg.Part(r.Counter, r.Rule)
 	} else if rule := s.cfg.Decider.Rule(r.Rule); rule != nil && rule.LeaseTick() > 0 {

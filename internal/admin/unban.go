@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/front/respond"
 	"github.com/ringlimit/ringlimit/internal/node"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -44,24 +45,20 @@ type unbanning struct {
 	asked UnbanRequest
 }
 
-func (s *server) unban(w http.ResponseWriter, r *http.Request) (err error) {
+func (s *server) unban(w http.ResponseWriter, r *http.Request) error {
 	const example = `{"entry":"client=alice"}; it may also have rule_file, reason and visitor`
 	u := &unbanning{server: s, w: w, r: r}
 	if err := readJSON(w, r, &u.asked, example); err != nil {
 		return err
 	}
-	u.n, err = s.node()
-	if err != nil {
-		return err
-	}
-	result, err := u.endBan(blockedName(u.asked.Entry))
-	if err == nil && u.asked.Visitor {
-		result, err = u.followVisitor(result)
-	}
-	if err != nil {
-		return err
-	}
-	return writePrivate(w, result)
+	return s.answer(w, func(n *node.Node) (any, error) {
+		u.n = n
+		result, err := u.endBan(blockedName(u.asked.Entry))
+		if err == nil && u.asked.Visitor {
+			return u.followVisitor(result)
+		}
+		return result, err
+	})
 }
 
 // endBan ends the bans of one entry that the request is about.
@@ -94,7 +91,9 @@ func (u *unbanning) authorize(name rules.EntityName) (live.Precondition, error) 
 }
 
 func (u *unbanning) hasOtherReason(name rules.EntityName) bool {
-	isOther := func(ban Ban) bool { return ban.Source == ManualBan && ban.Reason != strings.TrimSpace(u.asked.Reason) }
+	isOther := func(ban Ban) bool {
+		return ban.Source == lists.ManualBan && ban.Reason != strings.TrimSpace(u.asked.Reason)
+	}
 	return u.asked.Reason != "" && slices.ContainsFunc(bansOf(u.n, name), isOther)
 }
 
@@ -113,7 +112,7 @@ func (u *unbanning) delete(name rules.EntityName, p live.Precondition) (ended bo
 func (u *unbanning) liftRuleFile(name rules.EntityName, p live.Precondition) (ended bool, err error) {
 	entry, _ := u.n.Entity(name) // first, so that a later change fails the condition
 	bans := bansOf(u.n, name)
-	if !HasSource(bans, RuleFileBan) || HasSource(bans, ManualBan) {
+	if !HasSource(bans, lists.RuleFileBan) || HasSource(bans, lists.ManualBan) {
 		return false, nil
 	}
 	p.IfMatch = entry.ETag

@@ -6,7 +6,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // blocked reports whether a check has to wait before it is counted, because no node would confirm its charge now.
@@ -20,14 +19,14 @@ func (d *Driver) blocked(now int64, c *owner.Call) bool {
 	if d.core.Merging(c.Partition) {
 		return true
 	}
-	if !c.FailsClosed || c.Kind() != callkind.Check || isAsync(c) {
+	if !c.FailsClosed || c.Kind() != owner.KindCheck || isAsync(c) {
 		return false
 	}
 	slack := algorithm.Slack(c.Rule.Spec)
 	if slack < 0 || !d.core.Blocked(c.Partition, c.ID, c.Cost, slack) {
 		return false
 	}
-	// A denial needs no replica. But a region whose own share is used up may still have borrowed units.
+	// A denial needs no replica. But a region whose own part is used up may still have borrowed units.
 	return c.Rule.IsPart() || !d.cfg.Table.Refuses(now, c, new(limit.Verdict))
 }
 

@@ -50,7 +50,7 @@ type Gatherer struct {
 	garbage listing.Collector
 }
 
-func (g *Gatherer) seed() owner.Seed { return g.Cluster.Seed().Seed() }
+func (g *Gatherer) seed() owner.Seed { return g.Cluster.Seed().Load() }
 
 // OwnPage returns a page of this node's counters to a listing that began with the given seed.
 func (g *Gatherer) OwnPage(seed owner.Seed, partition int, from owner.Cursor) (owner.Page, error) {
@@ -75,7 +75,7 @@ type reader struct {
 func (g *Gatherer) Reader() search.Cluster {
 	return &reader{g, transferrpc.Counters{
 		Partitions: g.Partitions,
-		Place:      owner.NewPlace(g.seed()),
+		Seed:       owner.NewSharedSeed(g.seed()),
 		Partition:  g.Partition,
 		Rule:       g.Table.Rule,
 	}}
@@ -90,7 +90,7 @@ func (r *reader) Owner(partition int) membership.NodeID {
 
 func (r *reader) Read(ctx context.Context, id membership.NodeID, partition int, from owner.Cursor) (owner.Page, error) {
 	if id == r.Roster.ID() {
-		return r.OwnPage(r.known.Place.Seed(), partition, from)
+		return r.OwnPage(r.known.Seed.Load(), partition, from)
 	}
 	member, found := r.Pool.Member(id)
 	if !found {
@@ -101,7 +101,7 @@ func (r *reader) Read(ctx context.Context, id membership.NodeID, partition int, 
 }
 
 func (r *reader) Check() error {
-	if r.seed() != r.known.Place.Seed() {
+	if r.seed() != r.known.Seed.Load() {
 		return errors.New("this node has joined another cluster, which orders counters differently; try again")
 	}
 	if r.Life.State().Leaving() {
