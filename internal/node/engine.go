@@ -31,7 +31,7 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		NamerReady: cluster.HasNamingKey,
 		HidesKey:   n.hidesKey,
 		RegionPart: n.regions.Part,
-		Explain: explain.JSON[*rules.Set],
+		Explain:    explain.JSON[*rules.Set],
 		Open:       &n.openRequests,
 		Metrics:    n.metrics,
 		Tracer:     n.cfg.Tracer,

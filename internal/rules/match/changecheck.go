@@ -92,7 +92,10 @@ func leftInTier(tier schema.EntityName, kind schema.EntityKind, members []string
 // checkSize refuses changes that make the Table too large. A Table that is too large already, which
 // merging the two sides of a network partition may cause, can still be changed and made smaller.
 func (c *Change) checkSize() (problems []schema.Problem) {
-	for kind, most := range map[schema.EntityKind]int{schema.TierEntity: schema.MaxTiers, schema.ClientEntity: schema.MaxClients, schema.AccountEntity: schema.MaxAccounts, schema.DomainEntity: schema.MaxDomains} {
+	for kind, most := range map[schema.EntityKind]int{
+		schema.TierEntity: schema.MaxTiers, schema.ClientEntity: schema.MaxClients,
+		schema.AccountEntity: schema.MaxAccounts, schema.DomainEntity: schema.MaxDomains,
+	} {
 		n := c.After.count(kind)
 		if n > max(most, c.Before.count(kind)) {
 			problems = append(problems, schema.Problem{File: string(kind) + "s", Line: 1, Column: 1, Text: fmt.Sprintf("would be %d; at most %d are allowed", n, most)})
