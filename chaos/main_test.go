@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ringlimit/ringlimit/chaos/fault"
+	"github.com/ringlimit/ringlimit/chaos/report"
 	"github.com/ringlimit/ringlimit/internal/testkit/hosttest"
 	"github.com/ringlimit/ringlimit/internal/testkit/longtest"
 )
@@ -149,11 +150,11 @@ func TestRun(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "page.html")
 	var out, problems bytes.Buffer
 	code := run(t.Context(), []string{file, "--binary", b, "--json", "--seed", "7", "--report", page}, &out, &problems)
-	var r result
+	var r report.Run
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil {
 		t.Fatalf("exit %d, %v: %s%s", code, err, out.String(), problems.String())
 	}
-	if code != exitHeld || !r.Held || r.Scenario != "tiny" || r.Seed != 7 || len(r.Bounds) < 5 {
+	if code != exitHeld || !r.Held || r.Name != "tiny" || r.Seed != 7 || len(r.Lines) < 5 {
 		t.Errorf("exit %d, result %+v", code, r)
 	}
 	if !strings.HasSuffix(problems.String(), "1 held, 0 broken, 0 inconclusive, 0 skipped\n") {

@@ -10,35 +10,10 @@ import (
 	"path/filepath"
 
 	"github.com/ringlimit/ringlimit/chaos/fault"
-	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/play"
 	"github.com/ringlimit/ringlimit/chaos/report"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
-
-// result is what became of one scenario, as --json tells it.
-type result struct {
-	Scenario string       `json:"scenario"`
-	Seed     uint64       `json:"seed"`
-	Held     bool         `json:"held"`
-	Seconds  float64      `json:"seconds"`
-	Stuck    string       `json:"stuck,omitempty"`
-	Skipped  string       `json:"skipped,omitempty"` // why it was not run
-	Logs     string       `json:"logs,omitempty"`    // folder, if it was kept
-	Bounds   []judge.Line `json:"bounds"`
-
-	Inconclusive bool `json:"inconclusive,omitempty"` // neither held nor broken
-
-	series *report.Series
-}
-
-// page is the result as the report shows it.
-func (r *result) page(sc *scenario.Scenario) report.Run {
-	return report.Run{
-		Name: r.Scenario, About: sc.About, Seed: r.Seed, Seconds: r.Seconds, Held: r.Held,
-		Stuck: r.Stuck, Skipped: r.Skipped, Lines: r.Bounds, Series: r.series, Inconclusive: r.Inconclusive,
-	}
-}
 
 // draw writes the report, if one was asked for.
 func (s *settings) draw(runs []report.Run) error {
@@ -93,7 +68,7 @@ func (s *settings) runAll(ctx context.Context, scenarios []*scenario.Scenario, o
 		}
 		kept = kept || r.Logs != ""
 		sums.add(r)
-		runs = append(runs, r.page(sc))
+		runs = append(runs, *r)
 		if err := s.show(out, r); err != nil {
 			return err
 		}
@@ -161,7 +136,7 @@ func (s *settings) buildOther(ctx context.Context, dir, name string, build func(
 	return err
 }
 
-func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string, problems io.Writer) (*result, error) {
+func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string, problems io.Writer) (*report.Run, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -171,16 +146,18 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 		Binary: s.binary, Builds: s.builds, Dir: dir, Seed: s.seed, Nodes: s.nodes, Duration: s.duration, Progress: bar.show,
 		Flags: s.serve, Stalls: s.stalls, BusyLoops: s.busyLoops,
 	})
+	r := &report.Run{Name: sc.Name, About: sc.About, Seed: s.seed}
 	if play.Unable(err) {
-		return &result{Scenario: sc.Name, Seed: s.seed, Skipped: err.Error()}, nil
+		r.Skipped = err.Error()
+		return r, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	r := &result{Scenario: sc.Name, Seed: s.seed, Held: o.Held(), Seconds: o.Took.Seconds(), Stuck: o.Stuck, Bounds: o.Lines}
-	r.Inconclusive = o.Inconclusive()
+	r.Held, r.Inconclusive = o.Held(), o.Inconclusive()
+	r.Seconds, r.Stuck, r.Lines = o.Took.Seconds(), o.Stuck, o.Lines
 	if s.report != "" {
-		r.series = report.NewSeries(o.History)
+		r.Series = report.NewSeries(o.History)
 	}
 	if s.keep || !r.Held {
 		r.Logs = dir
@@ -192,7 +169,7 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 // summary is the last line.
 type summary struct{ held, broken, inconclusive, skipped int }
 
-func (s *summary) add(r *result) {
+func (s *summary) add(r *report.Run) {
 	switch {
 	case r.Skipped != "":
 		s.skipped++

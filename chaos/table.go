@@ -4,51 +4,45 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
+	"github.com/ringlimit/ringlimit/chaos/report"
 )
 
 // show prints a verdict: promised, measured, margin.
-func (s *settings) show(out io.Writer, r *result) error {
+func (s *settings) show(out io.Writer, r *report.Run) error {
 	if s.json {
 		return json.NewEncoder(out).Encode(r)
 	}
 	if r.Skipped != "" {
-		_, err := fmt.Fprintf(out, "\n%s: skipped: %s\n", r.Scenario, r.Skipped)
+		_, err := fmt.Fprintf(out, "\n%s: skipped: %s\n", r.Name, r.Skipped)
 		return err
 	}
-	fmt.Fprintf(out, "\n%s: %s (seed %d, %.1f s)\n", r.Scenario, verdict(r), r.Seed, r.Seconds)
+	verdict := r.Verdict()
+	if !r.Held {
+		verdict = strings.ToUpper(verdict)
+	}
+	fmt.Fprintf(out, "\n%s: %s (seed %d, %.1f s)\n", r.Name, verdict, r.Seed, r.Seconds)
 	if r.Stuck != "" {
 		fmt.Fprintf(out, "  BROKEN  %s\n", r.Stuck)
 	}
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "  \t\tpromised\tmeasured\tmargin\t")
-	for i := range r.Bounds {
-		row(w, &r.Bounds[i])
+	for i := range r.Lines {
+		row(w, &r.Lines[i])
 	}
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	for i := range r.Bounds {
-		details(out, &r.Bounds[i])
+	for i := range r.Lines {
+		details(out, &r.Lines[i])
 	}
 	if r.Logs != "" {
 		fmt.Fprintf(out, "  logs are kept in %s\n", r.Logs)
 	}
 	return nil
-}
-
-func verdict(r *result) string {
-	switch {
-	case r.Held:
-		return "held"
-	case r.Inconclusive:
-		return "INCONCLUSIVE"
-	}
-	return "BROKEN"
 }
 
 func row(w io.Writer, l *judge.Line) {
@@ -58,12 +52,12 @@ func row(w io.Writer, l *judge.Line) {
 		if l.Broken() {
 			state = "BROKEN"
 		}
-		promised, margin = amount(*l.Promised, l.Unit), amount(*l.Promised-l.Measured, l.Unit)
+		promised, margin = report.Amount(*l.Promised, l.Unit), report.Amount(*l.Promised-l.Measured, l.Unit)
 	}
 	if l.Inconclusive {
 		state = "INCONCLUSIVE"
 	}
-	fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", state, l.Name, promised, amount(l.Measured, l.Unit), margin, l.Note)
+	fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", state, l.Name, promised, report.Amount(l.Measured, l.Unit), margin, l.Note)
 }
 
 func details(w io.Writer, l *judge.Line) {
@@ -74,12 +68,4 @@ func details(w io.Writer, l *judge.Line) {
 	for line := range strings.Lines(l.Details) {
 		fmt.Fprint(w, "    ", line)
 	}
-}
-
-func amount(x float64, unit string) string {
-	text := strconv.FormatFloat(x, 'f', -1, 64)
-	if unit != "" {
-		text = strconv.FormatFloat(x, 'f', 1, 64) + " " + unit
-	}
-	return text
 }

@@ -6,11 +6,12 @@ import (
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/play"
+	"github.com/ringlimit/ringlimit/chaos/report"
 )
 
 func TestInconclusiveIsNotAPass(t *testing.T) {
 	outcome := play.Outcome{Lines: []judge.Line{{Name: "rate", Promised: new(30.0), Inconclusive: true}}}
-	r := &result{Scenario: "x", Held: outcome.Held(), Inconclusive: outcome.Inconclusive(), Bounds: outcome.Lines}
+	r := &report.Run{Name: "x", Held: outcome.Held(), Inconclusive: outcome.Inconclusive(), Lines: outcome.Lines}
 
 	var out strings.Builder
 	if err := new(settings).show(&out, r); err != nil {
@@ -21,12 +22,12 @@ func TestInconclusiveIsNotAPass(t *testing.T) {
 	}
 
 	var sums summary
-	sums.add(&result{Held: true})
+	sums.add(&report.Run{Held: true})
 	sums.add(r)
 	if code := exitCode(sums.err()); code != exitInconclusive {
 		t.Errorf("%v: the exit code is %d, want %d", sums, code, exitInconclusive)
 	}
-	sums.add(&result{})
+	sums.add(&report.Run{})
 	if code := exitCode(sums.err()); code != exitBroken {
 		t.Errorf("%v: the exit code is %d, want %d", sums, code, exitBroken)
 	}

@@ -24,19 +24,20 @@ var (
 	echarts string
 )
 
-// Run is one scenario in the report.
+// Run is what became of one scenario. Its JSON is the output of chaos --json.
 type Run struct {
-	Name    string
-	About   string
-	Seed    uint64
-	Seconds float64
-	Held    bool
-	Stuck   string
-	Skipped string
-	Lines   []judge.Line
-	Series  *Series // nil: it was skipped
+	Name    string       `json:"scenario"`
+	About   string       `json:"-"`
+	Seed    uint64       `json:"seed"`
+	Held    bool         `json:"held"`
+	Seconds float64      `json:"seconds"`
+	Stuck   string       `json:"stuck,omitempty"`
+	Skipped string       `json:"skipped,omitempty"` // why it was not run
+	Logs    string       `json:"logs,omitempty"`    // folder, if it was kept
+	Lines   []judge.Line `json:"bounds"`
+	Series  *Series      `json:"-"` // nil: it was skipped, or no page is written
 
-	Inconclusive bool // neither held nor broken
+	Inconclusive bool `json:"inconclusive,omitempty"` // neither held nor broken
 }
 
 // Verdict is the run's verdict in a word.
@@ -54,7 +55,7 @@ func (r *Run) Verdict() string {
 
 // Write writes the page. title says what was tried.
 func Write(w io.Writer, title string, runs []Run) error {
-	t, err := template.New("page").Funcs(template.FuncMap{"amount": amount, "promise": promise, "margin": margin}).Parse(page)
+	t, err := template.New("page").Funcs(template.FuncMap{"amount": Amount, "promise": promise, "margin": margin}).Parse(page)
 	if err != nil {
 		return err
 	}
@@ -80,14 +81,14 @@ func Write(w io.Writer, title string, runs []Run) error {
 	return err
 }
 
-// amount is a figure for people.
-func amount(x float64, unit string) string {
+// Amount is a figure for people.
+func Amount(x float64, unit string) string {
 	if unit != "" {
 		return strconv.FormatFloat(x, 'f', 1, 64) + " " + unit
 	}
 	return strconv.FormatFloat(x, 'f', -1, 64)
 }
 
-func promise(l judge.Line) string { return amount(*l.Promised, l.Unit) }
+func promise(l judge.Line) string { return Amount(*l.Promised, l.Unit) }
 
-func margin(l judge.Line) string { return amount(*l.Promised-l.Measured, l.Unit) }
+func margin(l judge.Line) string { return Amount(*l.Promised-l.Measured, l.Unit) }
