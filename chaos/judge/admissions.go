@@ -19,7 +19,7 @@ type sums struct {
 }
 
 // admissions judges each class by its worst key.
-func (c *Case) admissions(t *tally, e *excuses) []Line {
+func (c *Case) admissions(t *tally, e excuses) []Line {
 	all := map[*scenario.Class]*sums{}
 	for key := range t.accounts {
 		class := c.Keys.Class(key)
@@ -32,16 +32,15 @@ func (c *Case) admissions(t *tally, e *excuses) []Line {
 		c.addUp(all[class], class, t.accounts[key], e)
 	}
 	var lines []Line
-	classes := c.Keys.Classes()
-	for i := range classes {
-		if s := all[&classes[i]]; s != nil {
-			lines = append(lines, c.classLines(&classes[i], s)...)
+	for _, class := range c.Keys.Classes() {
+		if s := all[class]; s != nil {
+			lines = append(lines, c.classLines(class, s)...)
 		}
 	}
 	return lines
 }
 
-func (c *Case) addUp(s *sums, class *scenario.Class, a *account, e *excuses) {
+func (c *Case) addUp(s *sums, class *scenario.Class, a *account, e excuses) {
 	from, to := c.wall(a.first), c.wall(a.last)
 	s.keys++
 	c.addToTotals(&s.all, class, a, e)
@@ -61,7 +60,7 @@ func (c *Case) addUp(s *sums, class *scenario.Class, a *account, e *excuses) {
 }
 
 // excused is what a key may have been admitted beyond A for what happened in its life.
-func (c *Case) excused(class *scenario.Class, a *account, e *excuses) int64 {
+func (c *Case) excused(class *scenario.Class, a *account, e excuses) int64 {
 	excused := int64(0)
 	if c.forgets(class) {
 		excused = a.recent

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -73,6 +72,6 @@ func (c *Case) concerned(e *history.Event, away absence) (all []*history.Record)
 			all = append(all, r)
 		}
 	}
-	slices.SortFunc(all, func(a, b *history.Record) int { return cmp.Compare(a.Call, b.Call) })
+	slices.SortFunc(all, byCall)
 	return all
 }

@@ -21,12 +21,8 @@ func (c *Case) wrongDenials(events []history.Event, away absence) Line {
 			denials[r.Key] = append(denials[r.Key], r)
 		}
 	}
-	charges := map[uint32][]*history.Record{}
-	for r := range c.History.Records() {
-		if denials[r.Key] != nil && !refused(r) { // an owner may have counted a check that timed out
-			charges[r.Key] = append(charges[r.Key], r)
-		}
-	}
+	// An owner may have counted a check that timed out.
+	charges := c.byKey(func(r *history.Record) bool { return denials[r.Key] != nil && !refused(r) })
 	wrong := int64(0)
 	for key, denied := range denials {
 		class := c.Keys.Class(key)
@@ -38,13 +34,7 @@ func (c *Case) wrongDenials(events []history.Event, away absence) Line {
 			}
 		}
 	}
-
-	const name = "wrong denials by the fallback"
-	note := fmt.Sprintf("of %d decisions", decided)
-	if c.Bounds.WrongDenials.Unbounded {
-		return figure(name, wrong, note)
-	}
-	return bound(name, c.Bounds.WrongDenials.Of(decided), wrong, "%s", note)
+	return shareBound("wrong denials by the fallback", c.Bounds.WrongDenials, decided, wrong, fmt.Sprintf("of %d decisions", decided))
 }
 
 // fallbackKnowsRoom reports whether on_failure should allow the class's checks until they reach the limit. Holds

@@ -39,7 +39,7 @@ func (c *Case) exercised(a *Audit, ledgers []*ledger) []Line {
 		occurred("requests that on_failure denied", denied),
 		occurred("denials of keys with room", withRoom),
 	}
-	if slices.ContainsFunc(c.Keys.Classes(), func(class scenario.Class) bool { return len(class.With) > 0 }) {
+	if slices.ContainsFunc(c.Keys.Classes(), func(class *scenario.Class) bool { return len(class.With) > 0 }) {
 		lines = append(lines, occurred("requests that one rule allowed and another denied", overruled))
 	}
 	return lines

@@ -16,16 +16,8 @@ import (
 // still allow less than the limit. The answers show the loss: after an owner has said that 20 remain, a later check
 // must not find 23.
 func (c *Case) forgotten() []Line {
-	allowed := map[uint32][]*history.Record{}
-	byFallback := map[uint32][]*history.Record{}
-	for r := range c.History.Records() {
-		if r.Source == history.Fallback {
-			byFallback[r.Key] = append(byFallback[r.Key], r)
-		}
-		if r.ByOwner() && r.Allowed && !c.Keys.Class(r.Key).Holds() {
-			allowed[r.Key] = append(allowed[r.Key], r)
-		}
-	}
+	allowed := c.byKey(func(r *history.Record) bool { return r.ByOwner() && r.Allowed && !c.Keys.Class(r.Key).Holds() })
+	byFallback := c.byKey(func(r *history.Record) bool { return r.Source == history.Fallback })
 	worst := map[*scenario.Class]int64{}
 	keys := map[*scenario.Class]int{}
 	for key, checks := range allowed {
@@ -37,9 +29,7 @@ func (c *Case) forgotten() []Line {
 		}
 	}
 	var lines []Line
-	classes := c.Keys.Classes()
-	for i := range classes {
-		class := &classes[i]
+	for _, class := range c.Keys.Classes() {
 		if !class.Holds() {
 			name := fmt.Sprintf("%s: confirmed usage that was forgotten, a key", class.Name)
 			lines = append(lines, bound(name, c.promised(class), worst[class], "%d keys", keys[class]))

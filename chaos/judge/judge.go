@@ -34,6 +34,17 @@ type Case struct {
 	Usage      map[string]int64 // at the end of a scenario with keeps_usage, by the name of the key
 }
 
+// byKey returns the records that include selects, in the order of the history.
+func (c *Case) byKey(include func(*history.Record) bool) map[uint32][]*history.Record {
+	all := map[uint32][]*history.Record{}
+	for r := range c.History.Records() {
+		if include(r) {
+			all[r.Key] = append(all[r.Key], r)
+		}
+	}
+	return all
+}
+
 // Line is one line of the verdict: a bound, or a figure without a bound.
 type Line struct {
 	Name     string   `json:"name"`
@@ -59,6 +70,14 @@ func bound[N int | int64](name string, promised, measured N, note string, args .
 
 func figure(name string, measured int64, note string) Line {
 	return Line{Name: name, Measured: float64(measured), Note: note}
+}
+
+// shareBound is a bound on a share of whole; an unbounded share makes it a figure.
+func shareBound(name string, most scenario.Share, whole, measured int64, note string) Line {
+	if most.Unbounded {
+		return figure(name, measured, note)
+	}
+	return bound(name, most.Of(whole), measured, "%s", note)
 }
 
 // span is a bound on a time; without one it is a figure.
@@ -143,16 +162,9 @@ func (c *Case) answers(t *tally) []Line {
 		lines[0] = bound("checks that were never made", 0, 1, "the run proves nothing")
 	}
 	note := fmt.Sprintf("by on_failure %d, errors %d", t.fallbacks, t.unanswered-t.fallbacks)
-	if c.Bounds.Unanswered.Unbounded {
-		lines = append(lines, figure("checks without an owner's verdict", t.unanswered, note))
-	} else {
-		lines = append(lines, bound("checks without an owner's verdict", c.Bounds.Unanswered.Of(t.checks), t.unanswered, "%s", note))
-	}
-	if c.Bounds.Homeless.Unbounded {
-		lines = append(lines, figure("checks that found no node ready", c.Homeless, ""))
-	} else {
-		lines = append(lines, bound("checks that found no node ready", c.Bounds.Homeless.Of(t.checks), c.Homeless, ""))
-	}
+	lines = append(lines,
+		shareBound("checks without an owner's verdict", c.Bounds.Unanswered, t.checks, t.unanswered, note),
+		shareBound("checks that found no node ready", c.Bounds.Homeless, t.checks, c.Homeless, ""))
 	if c.Withheld > 0 {
 		lines = append(lines, figure("checks that were not made: too many were under way", c.Withheld, ""))
 	}

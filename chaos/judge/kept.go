@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
@@ -33,10 +34,9 @@ func (c *Case) kept() []Line {
 	}
 	lacking := map[*scenario.Class]*worstKey{}
 	beyond := map[*scenario.Class]*worstKey{}
-	classes := c.Keys.Classes()
-	for i := range classes {
-		lacking[&classes[i]] = &worstKey{}
-		beyond[&classes[i]] = &worstKey{}
+	for _, class := range c.Keys.Classes() {
+		lacking[class] = &worstKey{}
+		beyond[class] = &worstKey{}
 	}
 	for key, b := range c.balances() {
 		class, name := c.Keys.Class(key), c.Keys.Name(key)
@@ -45,8 +45,7 @@ func (c *Case) kept() []Line {
 		beyond[class].add(name, b, usage, usage-b.allowed, b.mayAdd)
 	}
 	var lines []Line
-	for i := range classes {
-		class := &classes[i]
+	for _, class := range c.Keys.Classes() {
 		if class.Holds() {
 			continue
 		}
@@ -67,11 +66,7 @@ func (c *Case) balances() map[uint32]balance {
 		b.add(r, failures)
 		all[r.Key] = b
 	}
-	for key := range all {
-		if c.Keys.IsForgotten(key) {
-			delete(all, key)
-		}
-	}
+	maps.DeleteFunc(all, func(key uint32, _ balance) bool { return c.Keys.IsForgotten(key) })
 	return all
 }
 

@@ -11,10 +11,7 @@ import (
 // once, or if on_failure allowed it a whole limit. A smaller amount is only a figure, because on_failure: local
 // promises a share to a node that reaches no copy in time.
 func (c *Case) newLimits() []Line {
-	byKey := map[uint32][]*history.Record{}
-	for r := range c.History.Records() {
-		byKey[r.Key] = append(byKey[r.Key], r)
-	}
+	byKey := c.byKey(func(*history.Record) bool { return true })
 	usedUp := 0
 	var renewals, shares []*history.Record // one check of each key
 	for key, checks := range byKey {

@@ -69,7 +69,7 @@ func outagesAt(node int, checks []*history.Record) (all []outage) {
 // ownerless judges the longest outage while the network is intact. During a cut, some nodes may rightly
 // have no owner for as long as it lasts, so only the step expect bounds those outages.
 func (c *Case) ownerless(events []history.Event, away absence) []Line {
-	cuts := cutPeriods(events)
+	cuts := cutPeriods(events, 0)
 	intact := c.outages(func(r *history.Record) bool { return !away.during(r) && !cuts.during(r) })
 	lines := []Line{longestOutage("time without an owner, longest", c.Bounds.Ownerless, intact)}
 	if len(cuts) > 0 {
@@ -103,15 +103,15 @@ func longestOutage(name string, promised time.Duration, outages []outage) Line {
 	return span(name, promised, time.Duration(length), note)
 }
 
-// cutPeriods returns the time from each cut until the network healed.
-func cutPeriods(events []history.Event) (all stretches) {
+// cutPeriods returns the time from each cut until the network healed, plus grace.
+func cutPeriods(events []history.Event, grace int64) (all stretches) {
 	for _, e := range events {
 		switch e.Kind {
 		case history.Cut:
 			all = append(all, stretch{e.At, math.MaxInt64})
 		case history.Healed:
 			for i := range all {
-				all[i].to = min(all[i].to, e.At)
+				all[i].to = min(all[i].to, e.At+grace)
 			}
 		}
 	}

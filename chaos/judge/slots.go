@@ -39,29 +39,19 @@ func moment(at int64) string { return fmt.Sprintf("second %.1f", time.Duration(a
 
 // slots judges the concurrency limits, each by its worst key.
 func (c *Case) slots(events []history.Event) (lines []Line) {
-	classes, splits := c.Keys.Classes(), splitsOf(events, c.Bounds.Free)
-	for i := range classes {
-		class := &classes[i]
+	splits := splitsOf(events, c.Bounds.Free)
+	for _, class := range c.Keys.Classes() {
 		if class.Algorithm != scenario.Concurrency {
 			continue
 		}
 		s := &slotSums{expected: make([]worst, len(c.Expected))}
-		for _, records := range c.byKey(class) {
+		inClass := func(r *history.Record) bool { return c.Keys.Class(r.Key) == class }
+		for _, records := range c.byKey(inClass) {
 			c.addSlots(s, records, int(class.Limit), splits)
 		}
 		lines = append(lines, c.slotLines(class, s, len(splits) > 0)...)
 	}
 	return lines
-}
-
-func (c *Case) byKey(class *scenario.Class) map[uint32][]*history.Record {
-	all := map[uint32][]*history.Record{}
-	for r := range c.History.Records() {
-		if c.Keys.Class(r.Key) == class {
-			all[r.Key] = append(all[r.Key], r)
-		}
-	}
-	return all
 }
 
 func (c *Case) addSlots(s *slotSums, records []*history.Record, limit int, splits []split) {

@@ -14,7 +14,7 @@ type totals struct {
 	denied     int64 // checks that were denied, of all keys
 }
 
-func (c *Case) addToTotals(t *totals, class *scenario.Class, a *account, e *excuses) {
+func (c *Case) addToTotals(t *totals, class *scenario.Class, a *account, e excuses) {
 	admits := Admits(class, c.wall(a.first), c.wall(a.last))
 	extra := max(0, a.owner+a.fallback-admits)
 	t.extra = max(t.extra, extra)

@@ -29,7 +29,7 @@ func (c *Case) everyWindow() (lines []Line) {
 	for _, class := range c.Keys.Classes() {
 		if n, ok := most[class.Name]; ok {
 			name := fmt.Sprintf("%s: extra admissions in any one window, a key", class.Name)
-			lines = append(lines, bound(name, c.promised(&class), max(0, n-class.Limit), "the fullest had %d of %d", n, class.Limit))
+			lines = append(lines, bound(name, c.promised(class), max(0, n-class.Limit), "the fullest had %d of %d", n, class.Limit))
 		}
 	}
 	return lines

@@ -19,9 +19,9 @@ import (
 // generation has as many keys as the one before, none of them ever asked for.
 // Safe for concurrent use.
 type Space struct {
-	classes    []scenario.Class // those for once come last
-	starts     []int            // of each class within a generation
-	size, once int              // keys of a generation; those of them that are for once
+	classes    []*scenario.Class // those for once come last
+	starts     []int             // of each class within a generation
+	size, once int               // keys of a generation; those of them that are for once
 
 	// generations has, for each one so far, the number of the generation whose names its keys
 	// have: its own, unless an earlier one is to be forgotten.
@@ -35,14 +35,14 @@ func New(classes []scenario.Class) *Space {
 	for _, once := range []bool{false, true} {
 		for _, c := range classes {
 			if c.Once == once {
-				s.add(c)
+				s.add(&c)
 			}
 		}
 	}
 	return s
 }
 
-func (s *Space) add(c scenario.Class) {
+func (s *Space) add(c *scenario.Class) {
 	s.classes = append(s.classes, c)
 	s.starts = append(s.starts, s.size)
 	s.size += c.Keys
@@ -52,7 +52,7 @@ func (s *Space) add(c scenario.Class) {
 }
 
 // Classes lists the classes.
-func (s *Space) Classes() []scenario.Class { return s.classes }
+func (s *Space) Classes() []*scenario.Class { return s.classes }
 
 // Fresh begins a new generation. Only one goroutine may call it, or Forget.
 func (s *Space) Fresh() {
@@ -106,7 +106,7 @@ func (s *Space) Class(key uint32) *scenario.Class {
 	for s.starts[i] > within {
 		i--
 	}
-	return &s.classes[i]
+	return s.classes[i]
 }
 
 // Name is the key's text.
@@ -150,8 +150,7 @@ func (s *Space) Attributes(keys ...uint32) (attributes map[string]string) {
 func (s *Space) Rules(limits map[string]int64) []byte {
 	var b strings.Builder
 	b.WriteString("tiers:\n  default:\n")
-	for i := range s.classes {
-		c := &s.classes[i]
+	for _, c := range s.classes {
 		fmt.Fprintf(&b, "    - %s\n", Rule(c, cmp.Or(limits[c.Name], c.Limit)))
 	}
 	return []byte(b.String())
