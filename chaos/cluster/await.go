@@ -9,17 +9,23 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
-// Await waits until holds finds no fault, and says which it found last when ctx
-// ends first.
-func Await(ctx context.Context, holds func(context.Context) error) error {
-	return launch.Await(ctx, holds)
+// AwaitEach waits until check succeeds for all of the nodes in one pass. If ctx ends first, it returns the last error.
+func AwaitEach(ctx context.Context, nodes []*Node, check func(*Node) error) error {
+	return launch.Await(ctx, func(context.Context) error {
+		for _, n := range nodes {
+			if err := check(n); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // AwaitReady waits until all of the nodes are ready. It does not wait for one
 // that is gone: the error is an *Ended.
 func (c *Cluster) AwaitReady(ctx context.Context, nodes ...*Node) error {
 	var gone *Ended
-	err := Await(ctx, func(context.Context) error {
+	err := launch.Await(ctx, func(context.Context) error {
 		for _, n := range nodes {
 			switch {
 			case n.Ready():

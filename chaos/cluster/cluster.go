@@ -89,7 +89,7 @@ func (c *Cluster) Close() error {
 	for _, n := range c.Nodes() {
 		n.http.CloseIdleConnections()
 	}
-	return errors.Join(c.Network.Close(), c.cgroups().Close(), c.Names.Close())
+	return errors.Join(c.Network.Close(), c.Cgroups.Close(), c.Names.Close())
 }
 
 // idle is how many connections to a node are kept for its clients.
@@ -110,7 +110,7 @@ func (c *Cluster) Add(s Variant) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	group, err := c.cgroups().Group(name)
+	group, err := c.Cgroups.Group(name)
 	if err != nil {
 		return nil, err
 	}
@@ -183,5 +183,3 @@ func (c *Cluster) joinAddresses(n *Node, members []*Node) (all []string) {
 	}
 	return all
 }
-
-func (c *Config) cgroups() *cgroup.Groups { return c.Cgroups }

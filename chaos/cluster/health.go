@@ -32,8 +32,6 @@ type health struct {
 	lapses int  // how often it has stopped being ready
 }
 
-func (h *health) reset() { *h = health{} }
-
 // hear takes in what one probe came to.
 func (h *health) hear(err error) {
 	if !errors.Is(err, context.DeadlineExceeded) {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -99,33 +100,26 @@ func (n *Node) secret() string {
 	return cmp.Or(n.Secrets, n.cluster.secret())
 }
 
-// Running says that there is a process which was not told to end.
-func (n *Node) Running() bool {
+func (n *Node) currentState() state {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.state == up || n.state == paused
+	return n.state
+}
+
+// Running says that there is a process which was not told to end.
+func (n *Node) Running() bool {
+	s := n.currentState()
+	return s == up || s == paused
 }
 
 // Frozen reports whether the node is between Pause and Resume.
-func (n *Node) Frozen() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.state == paused
-}
+func (n *Node) Frozen() bool { return n.currentState() == paused }
 
 // Leaving reports whether the node's process was told to end, and has not ended yet.
-func (n *Node) Leaving() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.state == leaving
-}
+func (n *Node) Leaving() bool { return n.currentState() == leaving }
 
 // Down says that there is no process.
-func (n *Node) Down() bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.state == down
-}
+func (n *Node) Down() bool { return n.currentState() == down }
 
 // start runs the node, which joins by the addresses in join. It does not wait
 // for it to be ready. ahead is by how much its monotonic clocks are set forward.
@@ -152,9 +146,7 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 	if n.cluster.Service != nil {
 		return n.serviceCommand()
 	}
-	at := func(host, port string) string { return net.JoinHostPort(host, port) }
-	command := append([]string{}, n.place.Through...)
-	command = append(command, n.view.Through()...)
+	command := slices.Concat(n.place.Through, n.view.Through())
 	if ahead > 0 {
 		seconds := fmt.Sprint(int(ahead.Seconds()))
 		command = append(command, "unshare", "--time", "--monotonic", seconds, "--boottime", seconds)
@@ -175,8 +167,8 @@ func (n *Node) command(join []string, ahead time.Duration) []string {
 	}
 	command = append(command, n.program(), "serve",
 		"--name", n.Name, "--rules", cmp.Or(n.Rules, n.cluster.rules()), "--secret-file", n.secret(),
-		"--http", at(n.place.API, httpPort), "--grpc", at(n.place.API, grpcPort), "--admin", at(n.place.API, adminPort),
-		"--peer", at(n.place.Host, PeerPort), "--gossip", at(n.place.Host, GossipPort))
+		"--http", n.HTTP(), "--grpc", n.GRPC(), "--admin", net.JoinHostPort(n.place.API, adminPort),
+		"--peer", net.JoinHostPort(n.place.Host, PeerPort), "--gossip", n.Gossip())
 	command = append(command, n.dataFlags()...)
 	command = append(command, n.Certificates...)
 	command = append(command, n.regionFlags()...)
@@ -201,7 +193,7 @@ func (n *Node) watch(p *launch.Process, kills int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = down // only now, so that the event is there before the state
-	n.health.reset()
+	n.health = health{}
 }
 
 // signal sends s and notes kind.

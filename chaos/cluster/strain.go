@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -51,10 +50,4 @@ func peakMemory(pid int) (int64, error) {
 		err = errors.New("the process has ended")
 	}
 	return int64(status.VmHWM), err
-}
-
-// Verdicts returns how many checks the running nodes have answered, and how many of those by on_failure.
-func (c *Cluster) Verdicts(ctx context.Context) (all, fallbacks int64, err error) {
-	checks, err := c.checks(ctx)
-	return checks.Sum(), checks.With("source", "fallback").Sum(), err
 }

@@ -41,14 +41,7 @@ func (n *Node) Change(change func(*Variant)) {
 // AwaitRefused waits until the nodes have ended by themselves, with an exit code
 // and a log that says why.
 func AwaitRefused(ctx context.Context, why string, nodes ...*Node) error {
-	return Await(ctx, func(context.Context) error {
-		for _, n := range nodes {
-			if err := n.refusal(why); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return AwaitEach(ctx, nodes, func(n *Node) error { return n.refusal(why) })
 }
 
 func (n *Node) refusal(why string) error {

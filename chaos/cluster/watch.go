@@ -51,6 +51,18 @@ func (n *Node) sample(ctx context.Context) (history.Sample, error) {
 	return s, err
 }
 
+// Checks returns the series of ringlimit_checks_total of all nodes that run.
+func (c *Cluster) Checks(ctx context.Context) (all promtext.Metrics, err error) {
+	for _, n := range c.Running() {
+		metrics, err := n.scrape(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, metrics.Named("ringlimit_checks_total")...)
+	}
+	return all, nil
+}
+
 func (n *Node) scrape(ctx context.Context) (metrics promtext.Metrics, err error) {
 	err = n.get(ctx, adminPort, "/metrics", func(r *http.Response) error {
 		metrics, err = promtext.Parse(io.LimitReader(r.Body, answerBytes))

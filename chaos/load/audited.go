@@ -15,21 +15,12 @@ func (c *Clients) auditedCheck(ctx context.Context, key uint32) {
 	question.Cost = c.chooseCost(key)
 	question.Attributes = c.Keys.Attributes(keys...)
 
-	var got answer
-	began := c.History.Now()
-	node, fault, ok := c.call(ctx, func(ctx context.Context, e *Endpoint) (err error) {
-		got, err = e.check(ctx, question)
-		return err
-	})
+	got, r, ok := c.check(ctx, key, question)
 	if !ok {
-		c.homeless.Add(1)
-		return
-	}
-	if ctx.Err() != nil {
 		return
 	}
 
-	request := history.Request{Record: record(key, node, fault, &got, began, c.History.Now())}
+	request := history.Request{Record: r}
 	request.Cost = uint32(question.Cost)
 	for _, counted := range keys {
 		rule := c.Keys.Class(counted).Name

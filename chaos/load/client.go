@@ -29,8 +29,8 @@ type Clients struct {
 	// Audited makes the clients use the costs and further rules of each class, and record a [history.Request] for each check.
 	Audited bool
 
-	Shortest, Longest time.Duration    // that a request with a hold runs
-	Programs          func() []Program // which take the holds; nil, or none: the endpoints do
+	Shortest, Longest time.Duration     // that a request with a hold runs
+	Programs          func() []*Program // which take the holds; none: the endpoints do
 
 	turn     atomic.Int64
 	homeless atomic.Int64
@@ -128,18 +128,23 @@ func (c *Clients) Check(ctx context.Context, key uint32) {
 		c.auditedCheck(ctx, key)
 		return
 	}
-	var got answer
+	if _, r, ok := c.check(ctx, key, c.ask(key)); ok {
+		c.History.Add(r)
+	}
+}
+
+// check sends one check, and returns its answer and its record. ok is false if no node was ready, or if ctx has ended.
+func (c *Clients) check(ctx context.Context, key uint32, question ask) (got answer, r history.Record, ok bool) {
 	began := c.History.Now()
-	node, fault, ok := c.call(ctx, func(ctx context.Context, d *Endpoint) (err error) {
-		got, err = d.check(ctx, c.ask(key))
+	node, fault, ok := c.call(ctx, func(ctx context.Context, e *Endpoint) (err error) {
+		got, err = e.check(ctx, question)
 		return err
 	})
 	if !ok {
 		c.homeless.Add(1)
 	}
-	if ok && ctx.Err() == nil {
-		c.History.Add(record(key, node, fault, &got, began, c.History.Now()))
-	}
+	r = record(key, node, fault, &got, began, c.History.Now())
+	return got, r, ok && ctx.Err() == nil
 }
 
 // batch asks for keys in one call, and returns the answers, or nil.

@@ -3,7 +3,9 @@ package load
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
@@ -37,7 +39,7 @@ func (c *Clients) Fill(ctx context.Context, keys []uint32) error {
 	for len(left) > 0 {
 		before := len(left)
 		admitted := c.round(ctx, left)
-		left = stillOpen(left)
+		left = slices.DeleteFunc(left, func(o *open) bool { return o.want == 0 })
 		if ctx.Err() != nil {
 			return fmt.Errorf("%d of %d keys were not refused by their owner in time; the last error: %s", len(left), len(keys), c.LastError())
 		}
@@ -48,27 +50,17 @@ func (c *Clients) Fill(ctx context.Context, keys []uint32) error {
 	return nil
 }
 
-func stillOpen(all []*open) (left []*open) {
-	for _, o := range all {
-		if o.want > 0 {
-			left = append(left, o)
-		}
-	}
-	return left
-}
-
 // round asks for every open key and says whether anything was admitted.
-func (c *Clients) round(ctx context.Context, left []*open) (admitted bool) {
+func (c *Clients) round(ctx context.Context, left []*open) bool {
 	var workers sync.WaitGroup
-	var mu sync.Mutex
+	var admitted atomic.Bool
 	todo := make(chan []*open)
 	for range fillers {
 		workers.Go(func() {
 			for batch := range todo {
-				any := c.fillBatch(ctx, batch)
-				mu.Lock()
-				admitted = admitted || any
-				mu.Unlock()
+				if c.fillBatch(ctx, batch) {
+					admitted.Store(true)
+				}
 			}
 		})
 	}
@@ -83,7 +75,7 @@ func (c *Clients) round(ctx context.Context, left []*open) (admitted bool) {
 	}
 	close(todo)
 	workers.Wait()
-	return admitted
+	return admitted.Load()
 }
 
 // fillBatch asks for keys as often as each wants and decides what each wants

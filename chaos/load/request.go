@@ -9,15 +9,8 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/history"
 )
 
-// A Program takes holds by other means than HTTP, and chooses its nodes by itself.
-type Program interface {
-	// Reserve asks for a hold. cost is 0 for a slot of a concurrency limit.
-	Reserve(ctx context.Context, key, route string, cost int64) (Grant, error)
-	Life() *Life
-}
-
-// Grant is the answer to a request for a hold.
-type Grant struct {
+// grant is the answer to a request for a hold.
+type grant struct {
 	Allowed bool
 	Source  string           // as over HTTP
 	Settle  func(cost int64) // of one that is allowed
@@ -94,40 +87,35 @@ func (c *Clients) duration() time.Duration {
 	return time.Duration(float64(c.Shortest) * math.Pow(float64(c.Longest)/float64(c.Shortest), float64(c.intn(steps+1))/steps))
 }
 
-func (c *Clients) reserve(ctx context.Context, key uint32) (got Grant, life *Life, node int, fault history.Fault, ok bool) {
+func (c *Clients) reserve(ctx context.Context, key uint32) (got grant, life *Life, node int, fault history.Fault, ok bool) {
 	a, cost := c.ask(key), c.Keys.Class(key).Reserve
-	if programs := c.programs(); len(programs) > 0 {
+	programs := c.Programs()
+	if len(programs) > 0 {
 		p := programs[c.intn(len(programs))]
-		got, err := p.Reserve(ctx, a.Key, a.Route, cost)
+		got, err := p.reserve(ctx, a.Key, a.Route, cost)
 		c.note(history.ByClient, err)
-		return got, p.Life(), history.ByClient, faultOf(err), true
+		return got, p.life, history.ByClient, faultOf(err), true
 	}
 	node, fault, ok = c.call(ctx, func(asking context.Context, e *Endpoint) error {
 		v, err := e.reserve(asking, a, cost)
-		life, got = e.Life, Grant{v.Allowed, v.Source, func(cost int64) { c.settle(ctx, e, v.Hold, cost) }}
+		life, got = e.Life, grant{v.Allowed, v.Source, func(cost int64) { c.settle(ctx, e, v.Hold, cost) }}
 		return err
 	})
 	return got, life, node, fault, ok
-}
-
-func (c *Clients) programs() []Program {
-	if c.Programs == nil {
-		return nil
-	}
-	return c.Programs()
 }
 
 // settleTries is how often a settle is sent that fails. To repeat it does no harm.
 const settleTries = 3
 
 func (c *Clients) settle(ctx context.Context, e *Endpoint, hold string, cost int64) {
+	settle := func(ctx context.Context, e *Endpoint) error { return e.settle(ctx, hold, cost) }
 	for range settleTries {
-		err := c.patiently(ctx, e, func(ctx context.Context, e *Endpoint) error { return e.settle(ctx, hold, cost) })
+		err := c.patiently(ctx, e, settle)
 		if err == nil {
 			return
 		}
 		if e.Life.ended() {
-			c.settleElsewhere(ctx, e.Node, hold, cost)
+			c.settleElsewhere(ctx, e.Node, settle)
 			return
 		}
 		c.note(e.Node, err)
@@ -136,14 +124,10 @@ func (c *Clients) settle(ctx context.Context, e *Endpoint, hold string, cost int
 
 // settleElsewhere settles a hold whose node was told to end. After SIGTERM another node has the hold, which would
 // keep its slot for holdSeconds. After SIGKILL the hold is gone, so errors are expected and are not logged.
-func (c *Clients) settleElsewhere(ctx context.Context, ended int, hold string, cost int64) {
+func (c *Clients) settleElsewhere(ctx context.Context, ended int, settle func(context.Context, *Endpoint) error) {
 	for range settleTries {
 		other, found := c.pick(map[int]bool{ended: true})
-		if !found {
-			return
-		}
-		err := c.patiently(ctx, &other, func(ctx context.Context, e *Endpoint) error { return e.settle(ctx, hold, cost) })
-		if err == nil {
+		if !found || c.patiently(ctx, &other, settle) == nil {
 			return
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/netns"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/internal/collections/each"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
@@ -138,7 +139,7 @@ func (p *Platform) stopOne(ctx context.Context, pod *pod) error {
 			return err
 		}
 	}
-	if err := cluster.Await(ctx, pod.exited); err != nil {
+	if err := launch.Await(ctx, pod.exited); err != nil {
 		return err
 	}
 	if err := timing.Sleep(ctx, teardownTime); err != nil {
@@ -156,9 +157,6 @@ func (p *pod) exited(context.Context) error {
 	return nil
 }
 
-func nodes(pods []*pod) (all []*cluster.Node) {
-	for _, pod := range pods {
-		all = append(all, pod.Node)
-	}
-	return all
+func nodes(pods []*pod) []*cluster.Node {
+	return each.Map(pods, func(p *pod) *cluster.Node { return p.Node })
 }

@@ -40,16 +40,15 @@ func (st *stage) audit(ctx context.Context, d time.Duration) error {
 		return stuck{err}
 	}
 	reading.Deaths = strain.Deaths
-	st.audits = append(st.audits, reading)
+	st.evidence.Audits = append(st.evidence.Audits, reading)
 	return nil
 }
 
 // readFinalUsage is like audit for the end of a scenario with keeps_usage, whose failures may have cost some usage.
 func (st *stage) readFinalUsage(ctx context.Context) error {
 	return st.awaitUsage(ctx, finalUsageWithin, func(usage map[string]int64) bool {
-		st.usage = usage
-		reading := judge.Case{Keys: st.keys, History: st.history, Bounds: st.Bounds, Usage: usage}
-		return reading.UsageKept()
+		st.evidence.Usage = usage
+		return st.evidence.UsageKept()
 	})
 }
 

@@ -2,9 +2,11 @@ package play
 
 import (
 	"context"
+	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
@@ -26,18 +28,25 @@ func (st *stage) expect(ctx context.Context, e *scenario.Expect, line int) error
 		return err
 	}
 	noted.ByLease, noted.Foreign = leased-leasedBefore, foreign-foreignBefore
-	st.expected = append(st.expected, noted)
+	st.evidence.Expected = append(st.evidence.Expected, noted)
 	return nil
 }
 
-// leased asks the nodes only if the step needs it: one of them may stand still.
+// leased counts the checks of keys that another node owns, and those of them that a lease has decided. Only the metrics
+// tell: to a client a lease is the owner. It asks the nodes only if the step needs it: one of them may stand still.
 func (st *stage) leased(ctx context.Context, e *scenario.Expect) (leased, foreign int64, err error) {
 	if e.Leased == 0 {
 		return 0, 0, nil
 	}
-	err = within(ctx, st.Client.Patience, func(ctx context.Context) (err error) {
-		leased, foreign, err = st.cluster.Leased(ctx)
+	checks, err := st.checks(ctx, st.Client.Patience)
+	return checks.With("source", "lease").Sum(), checks.Sum() - checks.With("source", "owner").Sum(), err
+}
+
+// checks returns the checks that the running nodes have counted. They must answer within d.
+func (st *stage) checks(ctx context.Context, d time.Duration) (checks promtext.Metrics, err error) {
+	err = within(ctx, d, func(ctx context.Context) (err error) {
+		checks, err = st.cluster.Checks(ctx)
 		return err
 	})
-	return leased, foreign, err
+	return checks, err
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringlimit/ringlimit/chaos/goclient"
 	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
@@ -12,17 +11,14 @@ import (
 // programs are the clients of scenario.Holds. The steps change them, and the load reads.
 type programs struct {
 	mu      sync.Mutex
-	running []*goclient.Program // the oldest first
+	running []*load.Program // the oldest first
 	closing sync.WaitGroup
 }
 
-func (p *programs) list() (all []load.Program) {
+func (p *programs) list() []*load.Program {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, one := range p.running {
-		all = append(all, one)
-	}
-	return all
+	return slices.Clone(p.running)
 }
 
 func (p *programs) close() {
@@ -32,33 +28,8 @@ func (p *programs) close() {
 	p.closing.Wait()
 }
 
-// startPrograms starts those that are missing.
-func (st *stage) startPrograms() error {
-	st.programs.mu.Lock()
-	defer st.programs.mu.Unlock()
-	return st.fillPrograms()
-}
-
-// fillPrograms is startPrograms with the lock held.
-func (st *stage) fillPrograms() error {
-	var addresses []string
-	for _, n := range st.cluster.Nodes() {
-		if len(st.Holds.At) == 0 || slices.Contains(st.Holds.At, n.Number) {
-			addresses = append(addresses, n.GRPC())
-		}
-	}
-	for p := &st.programs; len(p.running) < st.Holds.Clients; {
-		one, err := goclient.Start(addresses, st.Client.Patience)
-		if err != nil {
-			return err
-		}
-		p.running = append(p.running, one)
-	}
-	return nil
-}
-
-// killPrograms kills the n oldest, and starts as many.
-func (st *stage) killPrograms(n int) error {
+// replacePrograms kills the n oldest programs, and starts all that are missing.
+func (st *stage) replacePrograms(n int) error {
 	p := &st.programs
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -68,7 +39,21 @@ func (st *stage) killPrograms(n int) error {
 		p.closing.Go(one.Close)
 	}
 	p.running = p.running[n:]
-	return st.fillPrograms()
+
+	var addresses []string
+	for _, n := range st.cluster.Nodes() {
+		if len(st.Holds.At) == 0 || slices.Contains(st.Holds.At, n.Number) {
+			addresses = append(addresses, n.GRPC())
+		}
+	}
+	for len(p.running) < st.Holds.Clients {
+		one, err := load.StartProgram(addresses, st.Client.Patience)
+		if err != nil {
+			return err
+		}
+		p.running = append(p.running, one)
+	}
+	return nil
 }
 
 // chargeable lists the current keys that checks can use up.

@@ -50,38 +50,24 @@ func (st *stage) signal(ctx context.Context, s *scenario.Signal) error {
 
 func (st *stage) end(ctx context.Context, kill bool, nodes []*cluster.Node) error {
 	if !kill {
-		for _, n := range nodes {
-			if err := n.Terminate(); err != nil {
-				return err
-			}
-		}
-		return nil
+		return inTurn(nodes, (*cluster.Node).Terminate)
 	}
 	owned, err := st.owned(ctx, nodes)
 	if err != nil {
 		return err
 	}
-	for _, n := range nodes {
-		if err := n.Kill(owned[n.Name]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return inTurn(nodes, func(n *cluster.Node) error { return n.Kill(owned[n.Name]) })
 }
 
 func gone(ctx context.Context, d time.Duration, nodes []*cluster.Node) error {
 	return within(ctx, d, func(ctx context.Context) error {
-		return cluster.Await(ctx, func(context.Context) error { return allDown(nodes) })
+		return cluster.AwaitEach(ctx, nodes, func(n *cluster.Node) error {
+			if !n.Down() {
+				return fmt.Errorf("%s has not ended; see %s", n.Name, n.Log())
+			}
+			return nil
+		})
 	})
-}
-
-func allDown(nodes []*cluster.Node) error {
-	for _, n := range nodes {
-		if !n.Down() {
-			return fmt.Errorf("%s has not ended; see %s", n.Name, n.Log())
-		}
-	}
-	return nil
 }
 
 func (st *stage) pause(ctx context.Context, p *scenario.Pause) error {
@@ -89,20 +75,13 @@ func (st *stage) pause(ctx context.Context, p *scenario.Pause) error {
 	if err != nil {
 		return err
 	}
-	for _, n := range nodes {
-		if err := n.Pause(); err != nil {
-			return err
-		}
+	if err := inTurn(nodes, (*cluster.Node).Pause); err != nil {
+		return err
 	}
 	if err := timing.Sleep(ctx, p.For); err != nil {
 		return err
 	}
-	for _, n := range nodes {
-		if err := n.Resume(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return inTurn(nodes, (*cluster.Node).Resume)
 }
 
 // exitTime is how long a node may take from SIGTERM to its end when it is
@@ -110,16 +89,12 @@ func (st *stage) pause(ctx context.Context, p *scenario.Pause) error {
 const exitTime = 40 * time.Second
 
 func (st *stage) restart(ctx context.Context, r *scenario.Restart) error {
-	nodes, err := st.choose(ctx, r.Nodes)
-	if err != nil {
-		return err
-	}
-	for _, n := range nodes {
+	return st.forEach(ctx, r.Nodes, func(n *cluster.Node) error {
 		if err := st.restartOne(ctx, n, r); err != nil {
 			return fmt.Errorf("%s: %w", n.Name, err)
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (st *stage) restartOne(ctx context.Context, n *cluster.Node, r *scenario.Restart) error {
@@ -171,16 +146,12 @@ func (st *stage) attack(ctx context.Context, a *scenario.Attack) error {
 
 // limit changes a rule at a node. A node that does not take it breaks a promise.
 func (st *stage) limit(ctx context.Context, l *scenario.Limit) error {
-	nodes, err := st.choose(ctx, l.Node)
-	if err != nil {
-		return err
-	}
 	i := slices.IndexFunc(st.Counts, func(c scenario.Class) bool { return c.Name == l.Class })
-	for _, n := range nodes {
+	return st.forEach(ctx, l.Node, func(n *cluster.Node) error {
 		st.history.Mark(history.Event{Kind: history.Note, Node: n.Number, Text: fmt.Sprintf("limit of %s to %d at %s", l.Class, l.To, n.Name)})
 		if err := n.SetRule(ctx, keyspace.Rule(&st.Counts[i], l.To)); err != nil {
 			return stuck{err}
 		}
-	}
-	return nil
+		return nil
+	})
 }

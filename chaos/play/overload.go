@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
-	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/overload"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
@@ -27,7 +26,7 @@ const (
 
 // overload carries out an overload step, and notes its measurements for the judge.
 func (st *stage) overload(ctx context.Context, o *scenario.Overload) error {
-	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeOverload(o)})
+	st.noteStep()
 	nodes := st.cluster.Running()
 	var clients []overload.Client
 	for _, n := range nodes {
@@ -57,7 +56,7 @@ func (st *stage) overload(ctx context.Context, o *scenario.Overload) error {
 	result.Memory = after.Memory
 	result.Deaths = after.Deaths - before.Deaths
 	result.Unready = after.Unready - before.Unready
-	st.overloaded = append(st.overloaded, result)
+	st.evidence.Overloaded = append(st.evidence.Overloaded, result)
 	return limitCPU(nodes, 0)
 }
 
@@ -79,7 +78,7 @@ func (st *stage) runUntilSteady(ctx context.Context, o *scenario.Overload, load 
 			return result, err
 		}
 		earlier = append(earlier, result)
-		st.meter.say(fmt.Sprintf("try %d: %s", len(earlier)+1, describeOverload(o)))
+		st.meter.say(fmt.Sprintf("try %d: %s", len(earlier)+1, st.meter.step))
 	}
 }
 
@@ -127,16 +126,17 @@ func (st *stage) offer(ctx context.Context, load overload.Load, rate float64, d 
 // a check, so measure subtracts the fallbacks in the nodes' metrics from the answers. Some fallbacks
 // may have reached no client, which makes the result a lower bound.
 func (st *stage) measure(ctx context.Context, d time.Duration, run func() overload.Totals) (judge.Rates, error) {
-	allBefore, fallbacksBefore, err := st.verdicts(ctx)
+	before, err := st.checks(ctx, metricsTime)
 	if err != nil {
 		return judge.Rates{}, err
 	}
 	totals := run()
-	all, fallbacks, err := st.verdicts(ctx)
+	after, err := st.checks(ctx, metricsTime)
 	if err != nil {
 		return judge.Rates{}, err
 	}
-	decided := min(totals.Answered, all-allBefore) - (fallbacks - fallbacksBefore)
+	fallbacks := after.With("source", "fallback").Sum() - before.With("source", "fallback").Sum()
+	decided := min(totals.Answered, after.Sum()-before.Sum()) - fallbacks
 	seconds := totals.Took.Seconds()
 	return judge.Rates{
 		Offered:  float64(totals.Offered) / d.Seconds(),
@@ -148,14 +148,6 @@ func (st *stage) measure(ctx context.Context, d time.Duration, run func() overlo
 
 // metricsTime is how long the nodes may take to show their metrics after a load.
 const metricsTime = 10 * time.Second
-
-func (st *stage) verdicts(ctx context.Context) (all, fallbacks int64, err error) {
-	err = within(ctx, metricsTime, func(ctx context.Context) (err error) {
-		all, fallbacks, err = st.cluster.Verdicts(ctx)
-		return err
-	})
-	return all, fallbacks, err
-}
 
 // rules returns the scenario's rule file, with other limits for some classes.
 func (st *stage) rules(limits map[string]int64) []byte {
@@ -173,8 +165,4 @@ func (st *stage) environment() string {
 		return "GOMAXPROCS=1"
 	}
 	return ""
-}
-
-func describeOverload(o *scenario.Overload) string {
-	return fmt.Sprintf("offer %v times the peak rate over %s, for %v each", o.Times, o.Protocol, o.For)
 }

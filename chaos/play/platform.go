@@ -48,7 +48,7 @@ func (st *stage) newPlatform(net *netns.Net) (resolver string, err error) {
 // bootPlatform starts the first pods.
 func (st *stage) bootPlatform(ctx context.Context) error {
 	st.platform.Cluster = st.cluster
-	if err := st.deploy(ctx, &scenario.Deploy{Replicas: st.Nodes()}); err != nil {
+	if err := st.deploy(ctx, &scenario.Deploy{Replicas: st.Options.Nodes}); err != nil {
 		return err
 	}
 	return st.settle(ctx, bootTime)
@@ -77,7 +77,7 @@ func (st *stage) deploy(ctx context.Context, d *scenario.Deploy) error {
 func (st *stage) rollout(ctx context.Context, surge int) error {
 	from := st.history.Now()
 	err := st.platform.Rollout(ctx, surge)
-	st.rollouts = append(st.rollouts, judge.Rollout{From: from, To: st.history.Now()})
+	st.evidence.Rollouts = append(st.evidence.Rollouts, judge.Rollout{From: from, To: st.history.Now()})
 	return err
 }
 

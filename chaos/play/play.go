@@ -64,12 +64,6 @@ func (o *Outcome) Held() bool { return o.Stuck == "" && !judge.Broken(o.Lines) &
 // Inconclusive reports whether no promise was broken, but the machine kept one from being judged.
 func (o *Outcome) Inconclusive() bool { return o.Stuck == "" && judge.Inconclusive(o.Lines) }
 
-// links are what a scenario with namespaces cuts.
-type links interface {
-	Cut(*scenario.Cut) error
-	Heal() error
-}
-
 // stuck is a step that the cluster did not let come to its end.
 type stuck struct{ error }
 
@@ -85,7 +79,7 @@ type stage struct {
 	clients  *load.Clients
 	log      *os.File // of the clients
 	load     *load.Generator
-	links    links              // nil: they cannot be cut
+	links    *netns.Net         // nil: the nodes are on loopback, where nothing can be cut
 	names    *names.Server      // nil: the nodes are told addresses
 	platform *platform.Platform // nil: the nodes are servers
 	files    map[string]string  // further rule files, by name
@@ -94,18 +88,12 @@ type stage struct {
 
 	fleet atomic.Pointer[serverless.Fleet] // if not nil, the instances that get all checks
 
-	regions  regions
-	demand   atomic.Pointer[scenario.Load] // the latest step of its kind
-	only     atomic.Pointer[cluster.Node]  // if not nil, the node that gets all checks
-	expected []judge.Expected
-	rollouts []judge.Rollout
+	regions regions
+	demand  atomic.Pointer[scenario.Load] // the latest step of its kind
+	only    atomic.Pointer[cluster.Node]  // if not nil, the node that gets all checks
 
-	overloaded []judge.Overloaded
-	audits     []judge.Audit
-	usage      map[string]int64 // see readFinalUsage
-
-	noted map[uint32]time.Time // see scenario.NoteResets
-	moved time.Duration
+	evidence judge.Case           // the steps add what they measure
+	noted    map[uint32]time.Time // see scenario.NoteResets
 
 	meter meter
 }
@@ -140,12 +128,10 @@ func Play(ctx context.Context, s *scenario.Scenario, opts Options) (_ *Outcome, 
 		return nil, err
 	}
 	o.Took = time.Since(began)
-	o.Lines = judge.Judge(&judge.Case{
-		Keys: st.keys, History: st.history, Bounds: s.Bounds, Moved: st.moved,
-		Homeless: st.clients.Homeless(), Withheld: st.load.Withheld(), Stalled: st.load.Stalled(),
-		Expected: st.expected, Regions: st.regionsOfNodes(), Overloaded: st.overloaded, Audits: st.audits,
-		Usage: st.usage, Rollouts: st.rollouts,
-	})
+	c := &st.evidence
+	c.Homeless, c.Withheld, c.Stalled = st.clients.Homeless(), st.load.Withheld(), st.load.Stalled()
+	c.Regions = st.regionsOfNodes()
+	o.Lines = judge.Judge(c)
 	return o, nil
 }
 
@@ -162,6 +148,7 @@ func newStage(s *scenario.Scenario, opts Options) (*stage, error) {
 		rand:     rand.New(rand.NewPCG(opts.Seed, 2)),
 		meter:    meter{total: scenario.Count(s.Steps), text: booting},
 	}
+	st.evidence = judge.Case{Keys: st.keys, History: st.history, Bounds: s.Bounds}
 	var err error
 	if st.log, err = os.Create(filepath.Join(opts.Dir, "clients.log")); err != nil {
 		return nil, err
@@ -192,7 +179,7 @@ func (st *stage) build() error {
 		st.names, views.Resolver, err = st.nameServer(net)
 	}
 	if err == nil && st.Platform != nil {
-		views.Resolver, err = st.newPlatform(net.(*netns.Net))
+		views.Resolver, err = st.newPlatform(st.links)
 	}
 	if err == nil {
 		st.cluster, err = cluster.New(cluster.Config{
@@ -289,7 +276,7 @@ func (st *stage) boot(ctx context.Context) error {
 		return st.bootPlatform(ctx)
 	}
 	var nodes []*cluster.Node
-	for range st.Nodes() {
+	for range st.Options.Nodes {
 		n, err := st.cluster.Add(cluster.Variant{Binary: st.Builds[st.From], Env: st.environment()})
 		if err != nil {
 			return err
@@ -311,9 +298,6 @@ func (st *stage) boot(ctx context.Context) error {
 	return st.settle(ctx, bootTime)
 }
 
-// Nodes is how many nodes the run begins with.
-func (st *stage) Nodes() int { return st.Options.Nodes }
-
 // bring starts nodes at once and waits until they are ready.
 func (st *stage) bring(ctx context.Context, nodes ...*cluster.Node) error {
 	if err := st.cluster.Start(0, nodes...); err != nil {
@@ -334,5 +318,5 @@ func within(ctx context.Context, d time.Duration, f func(context.Context) error)
 }
 
 func (st *stage) settle(ctx context.Context, d time.Duration) error {
-	return within(ctx, d, func(ctx context.Context) error { return cluster.Await(ctx, st.cluster.Settled) })
+	return within(ctx, d, func(ctx context.Context) error { return launch.Await(ctx, st.cluster.Settled) })
 }

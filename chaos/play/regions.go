@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
-	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/chaos/relay"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
@@ -42,7 +41,7 @@ func (st *stage) bootRegions(ctx context.Context) error {
 // addRegion adds its nodes.
 func (st *stage) addRegion(r scenario.Region) error {
 	l := &listing{Weight: r.Weight}
-	for range st.Nodes() {
+	for range st.Options.Nodes {
 		n, err := st.cluster.Add(cluster.Variant{Region: r.Name, Binary: st.Builds[st.From]})
 		if err != nil {
 			return err
@@ -114,7 +113,7 @@ func (st *stage) region(ctx context.Context, r *scenario.RegionStep) error {
 	}
 	l := st.regions.all[r.Name]
 	l.Gone, st.regions.listed[r.Name] = r.Do == scenario.GoneRegion, l
-	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeRegion(r)})
+	st.noteStep()
 	return st.tellRegions(ctx)
 }
 
@@ -134,7 +133,7 @@ func (st *stage) tellRegions(ctx context.Context) error {
 
 // setLinks leaves a note and no history.Cut, which would excuse extra admissions.
 func (st *stage) setLinks(to scenario.Links) {
-	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeLinks(to)})
+	st.noteStep()
 	if to == scenario.LinksCut {
 		st.regions.links.Cut()
 	} else {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"strconv"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
@@ -24,31 +23,23 @@ func (st *stage) writeRules() (err error) {
 	return nil
 }
 
-// setup changes how nodes are started from now on.
-func (st *stage) setup(ctx context.Context, s *scenario.Setup) error {
-	nodes, err := st.choose(ctx, s.Nodes)
+// setup changes how a node is started from now on.
+func (st *stage) setup(n *cluster.Node, s *scenario.Setup) error {
+	data, err := st.data(s.Data)
 	if err != nil {
 		return err
 	}
-	for _, n := range nodes {
-		data, err := st.data(s.Data)
-		if err != nil {
+	n.Change(func(v *cluster.Variant) { st.change(v, s, data) })
+	if err := st.copyCounters(n, s.CountersOf); err != nil {
+		return err
+	}
+	if c := s.Certificate; c != nil {
+		if err := n.TakeCertificate(c.Authority, c.For); err != nil {
 			return err
 		}
-		n.Change(func(v *cluster.Variant) { st.change(v, s, data) })
-		if err := st.copyCounters(n, s.CountersOf); err != nil {
-			return err
-		}
-		if c := s.Certificate; c != nil {
-			if err := n.TakeCertificate(c.Authority, c.For); err != nil {
-				return err
-			}
-		}
-		if len(s.Secrets) > 0 {
-			if err := n.TakeSecrets(s.Secrets); err != nil {
-				return err
-			}
-		}
+	}
+	if len(s.Secrets) > 0 {
+		return n.TakeSecrets(s.Secrets)
 	}
 	return nil
 }
@@ -99,11 +90,7 @@ func (st *stage) data(whose string) (string, error) {
 	case scenario.NewData:
 		return st.cluster.NewData()
 	}
-	number, err := strconv.Atoi(whose)
-	if err != nil {
-		return "", err
-	}
-	n, err := st.node(number)
+	n, err := st.node(whose)
 	if err != nil {
 		return "", err
 	}
@@ -142,11 +129,9 @@ func (st *stage) await(ctx context.Context, a *scenario.Await) error {
 		return err
 	}
 	return within(ctx, a.Within, func(ctx context.Context) error {
-		return cluster.Await(ctx, func(ctx context.Context) error {
-			for _, n := range nodes {
-				if text, err := view(ctx, n, a.In); err != nil || !strings.Contains(text, a.Text) {
-					return fmt.Errorf("%s does not show %q in %s, but %.300q (%v)", n.Name, a.Text, a.In, text, err)
-				}
+		return cluster.AwaitEach(ctx, nodes, func(n *cluster.Node) error {
+			if text, err := view(ctx, n, a.In); err != nil || !strings.Contains(text, a.Text) {
+				return fmt.Errorf("%s does not show %q in %s, but %.300q (%v)", n.Name, a.Text, a.In, text, err)
 			}
 			return nil
 		})
@@ -163,24 +148,6 @@ func view(ctx context.Context, n *cluster.Node, in scenario.View) (string, error
 		return n.DefaultTier(ctx)
 	}
 	return n.Said()
-}
-
-// disk fills the disks of nodes, or frees them.
-func (st *stage) disk(ctx context.Context, d *scenario.Disk) error {
-	nodes, err := st.choose(ctx, d.Nodes)
-	if err != nil {
-		return err
-	}
-	for _, n := range nodes {
-		change := n.FreeDisk
-		if d.Full {
-			change = n.FillDisk
-		}
-		if err := change(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // begin tells nodes to serve with those that are there. One that does not breaks a promise.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
-	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
@@ -16,7 +15,7 @@ func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
 	if err != nil {
 		return err
 	}
-	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: describeThrottle(t)})
+	st.noteStep()
 	if err := limitCPU(nodes, t.Percent); err != nil {
 		return err
 	}
@@ -30,12 +29,7 @@ func (st *stage) throttle(ctx context.Context, t *scenario.Throttle) error {
 }
 
 func limitCPU(nodes []*cluster.Node, percent int) error {
-	for _, n := range nodes {
-		if err := n.Throttle(percent); err != nil {
-			return err
-		}
-	}
-	return nil
+	return inTurn(nodes, func(n *cluster.Node) error { return n.Throttle(percent) })
 }
 
 func describeThrottle(t *scenario.Throttle) string {

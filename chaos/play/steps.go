@@ -3,11 +3,13 @@ package play
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
@@ -20,9 +22,8 @@ func (st *stage) steps(ctx context.Context, steps []scenario.Step) error {
 			}
 			continue
 		}
-		st.meter.begin(describe(s))
 		if err := st.step(ctx, s); err != nil {
-			return fmt.Errorf("line %d (%s): %w", s.Line, describe(s), err)
+			return fmt.Errorf("line %d (%s): %w", s.Line, st.meter.step, err)
 		}
 	}
 	return nil
@@ -42,41 +43,57 @@ func (st *stage) repeat(ctx context.Context, r *scenario.Repeat) error {
 	}
 }
 
+// step names a step for the reader, and carries it out.
 func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	switch {
 	case s.Load != nil:
-		if err := st.startPrograms(); err != nil {
+		st.meter.begin("load %d/s, bursts %d/s", s.Load.Steady, s.Load.Bursty)
+		if err := st.replacePrograms(0); err != nil {
 			return err
 		}
 		st.demand.Store(s.Load)
 		st.load.Set(s.Load.Steady, s.Load.Bursty)
 	case s.Fill != nil:
+		st.meter.begin("use up all keys")
 		return within(ctx, s.Fill.Within, func(ctx context.Context) error { return st.fill(ctx, s.Fill) })
 	case s.Flood != nil:
+		st.meter.begin("ask once for each of many keys")
 		return within(ctx, s.Flood.Within, func(ctx context.Context) error { return st.clients.Flood(ctx, st.keys.Once()) })
 	case s.Wait > 0:
+		st.meter.begin("wait %v", s.Wait)
 		return timing.Sleep(ctx, s.Wait)
 	case s.Fresh:
+		st.meter.begin("fresh keys")
 		st.keys.Fresh()
 	case s.Forget:
+		st.meter.begin("forget keys")
 		st.keys.Forget()
 	case s.Settle > 0:
+		st.meter.begin("settle")
 		return st.settle(ctx, s.Settle)
 	case s.Resets != "":
+		st.meter.begin("%s resets", s.Resets)
 		return st.resets(ctx, s.Resets)
 	case s.ResetKeys > 0:
+		st.meter.begin("reset all keys")
 		return within(ctx, s.ResetKeys, st.resetKeys)
 	case s.Audit > 0:
+		st.meter.begin("audit the usage")
 		return st.audit(ctx, s.Audit)
 	case s.Limit != nil:
+		st.meter.begin("limit of %s to %d at %s", s.Limit.Class, s.Limit.To, s.Limit.Node)
 		return st.limit(ctx, s.Limit)
 	case s.Expect != nil:
+		st.meter.begin("measure for %v", s.Expect.For)
 		return st.expect(ctx, s.Expect, s.Line)
 	case s.Region != nil:
+		st.meter.begin("region %s: %s", s.Region.Name, s.Region.Do)
 		return st.region(ctx, s.Region)
 	case s.Deploy != nil:
+		st.meter.begin("%s", describeDeploy(s.Deploy))
 		return st.deploy(ctx, s.Deploy)
 	case s.Links != "":
+		st.meter.begin("links between regions: %s", s.Links)
 		st.setLinks(s.Links)
 	default:
 		return st.disturb(ctx, s)
@@ -84,38 +101,60 @@ func (st *stage) step(ctx context.Context, s *scenario.Step) error {
 	return nil
 }
 
+// noteStep puts the name of the step under way into the history.
+func (st *stage) noteStep() {
+	st.history.Mark(history.Event{Kind: history.Note, Node: history.NoNode, Text: st.meter.step})
+}
+
 // disturb does the steps that happen to nodes.
 func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 	switch {
 	case s.Join != nil:
+		st.meter.begin("join %d", s.Join.Count)
 		return st.join(ctx, s.Join)
+	case s.Signal != nil && s.Signal.Kill:
+		st.meter.begin("SIGKILL %s", s.Signal.Nodes)
+		return st.signal(ctx, s.Signal)
 	case s.Signal != nil:
+		st.meter.begin("SIGTERM %s", s.Signal.Nodes)
 		return st.signal(ctx, s.Signal)
 	case s.Pause != nil:
+		st.meter.begin("SIGSTOP %s for %v", s.Pause.Nodes, s.Pause.For)
 		return st.pause(ctx, s.Pause)
 	case s.Freeze != "":
+		st.meter.begin("SIGSTOP %s", s.Freeze)
 		return st.forEach(ctx, s.Freeze, (*cluster.Node).Pause)
 	case s.Resume != "":
+		st.meter.begin("SIGCONT %s", s.Resume)
 		return st.forEach(ctx, s.Resume, (*cluster.Node).Resume)
 	case s.Throttle != nil:
+		st.meter.begin("%s", describeThrottle(s.Throttle))
 		return st.throttle(ctx, s.Throttle)
 	case s.Overload != nil:
+		st.meter.begin("offer %v times the peak rate over %s, for %v each", s.Overload.Times, s.Overload.Protocol, s.Overload.For)
 		return st.overload(ctx, s.Overload)
 	case s.Restart != nil:
+		st.meter.begin("restart %s", s.Restart.Nodes)
 		return st.restart(ctx, s.Restart)
 	case s.Attack != nil:
+		st.meter.begin("%s at %s for %v", s.Attack.Kind, s.Attack.Nodes, s.Attack.For)
 		return st.attack(ctx, s.Attack)
 	case s.Random != nil:
+		st.meter.begin("random harm for %v", s.Random.For)
 		return st.random(ctx, s.Random)
 	case s.KillClients > 0:
-		return st.killPrograms(s.KillClients)
+		st.meter.begin("kill %d clients", s.KillClients)
+		return st.replacePrograms(s.KillClients)
 	case s.Cut != nil:
+		st.meter.begin("cut %s", describeCut(s.Cut))
 		return st.cut(s.Cut)
 	case s.Heal:
+		st.meter.begin("heal")
 		return st.heal()
 	case s.Start == "":
 		return st.arrange(ctx, s)
 	}
+	st.meter.begin("start %s", s.Start)
 	nodes, err := st.choose(ctx, s.Start)
 	if err != nil {
 		return err
@@ -127,14 +166,22 @@ func (st *stage) disturb(ctx context.Context, s *scenario.Step) error {
 func (st *stage) arrange(ctx context.Context, s *scenario.Step) error {
 	switch {
 	case s.Setup != nil:
-		return st.setup(ctx, s.Setup)
+		st.meter.begin("setup of %s", s.Setup.Nodes)
+		return st.forEach(ctx, s.Setup.Nodes, func(n *cluster.Node) error { return st.setup(n, s.Setup) })
 	case s.Await != nil:
+		st.meter.begin("await %q in %s of %s", s.Await.Text, s.Await.In, s.Await.Nodes)
 		return st.await(ctx, s.Await)
+	case s.Disk != nil && s.Disk.Full:
+		st.meter.begin("fill the disk of %s", s.Disk.Nodes)
+		return st.forEach(ctx, s.Disk.Nodes, (*cluster.Node).FillDisk)
 	case s.Disk != nil:
-		return st.disk(ctx, s.Disk)
+		st.meter.begin("free the disk of %s", s.Disk.Nodes)
+		return st.forEach(ctx, s.Disk.Nodes, (*cluster.Node).FreeDisk)
 	case s.Begin != "":
+		st.meter.begin("ringlimit begin at %s", s.Begin)
 		return st.begin(ctx, s.Begin)
 	}
+	st.meter.begin("names: %s", s.Names)
 	st.names.Set(st.answer(s.Names))
 	return nil
 }
@@ -145,6 +192,20 @@ func (st *stage) cut(c *scenario.Cut) error {
 	event.Took = st.history.Now() - event.At
 	st.history.Mark(event)
 	return err
+}
+
+func describeCut(k *scenario.Cut) string {
+	how := []string{fmt.Sprintf("%d%%", k.Percent)}
+	if k.Delay > 0 {
+		how[0] = fmt.Sprintf("%v ± %v late", k.Delay, k.Jitter)
+	}
+	if k.Only != "" {
+		how = append(how, string(k.Only))
+	}
+	if !k.Both {
+		how = append(how, "one way")
+	}
+	return fmt.Sprintf("%v from %v (%s)", k.From, k.To, strings.Join(how, ", "))
 }
 
 func (st *stage) heal() error {
@@ -164,7 +225,7 @@ func (st *stage) resets(ctx context.Context, what scenario.Resets) error {
 	}
 	for key, now := range at {
 		if before, ok := st.noted[key]; ok {
-			st.moved = max(st.moved, now.Sub(before).Abs())
+			st.evidence.Moved = max(st.evidence.Moved, now.Sub(before).Abs())
 		}
 	}
 	return nil
@@ -174,7 +235,7 @@ func (st *stage) resets(ctx context.Context, what scenario.Resets) error {
 // denied below the limit.
 func (st *stage) resetKeys(ctx context.Context) error {
 	for _, key := range st.keys.Current() {
-		err := cluster.Await(ctx, func(ctx context.Context) error { return st.clients.ResetUsage(ctx, key) })
+		err := launch.Await(ctx, func(ctx context.Context) error { return st.clients.ResetUsage(ctx, key) })
 		if err != nil {
 			return err
 		}

@@ -46,6 +46,11 @@ func (st *stage) forEach(ctx context.Context, t scenario.Target, do func(*cluste
 	if err != nil {
 		return err
 	}
+	return inTurn(nodes, do)
+}
+
+// inTurn calls do for one node after another, and stops at the first error.
+func inTurn(nodes []*cluster.Node, do func(*cluster.Node) error) error {
 	for _, n := range nodes {
 		if err := do(n); err != nil {
 			return err
@@ -56,11 +61,7 @@ func (st *stage) forEach(ctx context.Context, t scenario.Target, do func(*cluste
 
 func (st *stage) numbered(numbers []string) (nodes []*cluster.Node, err error) {
 	for _, text := range numbers {
-		number, err := strconv.Atoi(text)
-		if err != nil {
-			return nil, err
-		}
-		n, err := st.node(number)
+		n, err := st.node(text)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +70,12 @@ func (st *stage) numbered(numbers []string) (nodes []*cluster.Node, err error) {
 	return nodes, nil
 }
 
-func (st *stage) node(number int) (*cluster.Node, error) {
+// node finds a node by its number, as a scenario writes it.
+func (st *stage) node(text string) (*cluster.Node, error) {
+	number, err := strconv.Atoi(text)
+	if err != nil {
+		return nil, err
+	}
 	nodes := st.cluster.Nodes()
 	if number >= len(nodes) {
 		return nil, fmt.Errorf("there is no node %d; the last is %d", number, len(nodes)-1)

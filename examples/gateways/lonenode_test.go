@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringlimit/ringlimit/chaos/cluster"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 const adminPort = "7704"
@@ -68,7 +68,7 @@ func eventually(t *testing.T, holds func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if err := cluster.Await(ctx, holds); err != nil {
+	if err := launch.Await(ctx, holds); err != nil {
 		t.Fatal(err)
 	}
 }

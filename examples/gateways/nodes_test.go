@@ -14,6 +14,7 @@ import (
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/history"
 	"github.com/ringlimit/ringlimit/examples/internal/suite"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 var tests suite.Suite
@@ -103,7 +104,7 @@ func (n *nodes) await(t *testing.T, holds func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if err := cluster.Await(ctx, holds); err != nil {
+	if err := launch.Await(ctx, holds); err != nil {
 		t.Fatal(err)
 	}
 }

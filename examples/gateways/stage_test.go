@@ -12,7 +12,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/chaos/cluster"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // node stands in for a ringlimit node. It records the requests, and the test decides how it
@@ -140,7 +140,7 @@ func (s *stage) settles(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	err := cluster.Await(ctx, func(ctx context.Context) error {
+	err := launch.Await(ctx, func(ctx context.Context) error {
 		for range 20 {
 			if a, err := s.client.do(ctx, "GET", s.url, nil); err != nil || a.status != 200 {
 				return fmt.Errorf("%v %w", a, cmp.Or(err, errors.New("no error")))

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ringlimit/ringlimit/chaos/cluster"
+	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // A client that is over its limit cannot make a gateway fail open by using up its file descriptors.
@@ -270,7 +270,7 @@ func (s *trial) refusedAll(t *testing.T) {
 func (s *trial) failsOpen(t *testing.T, c *client) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	err := cluster.Await(ctx, func(ctx context.Context) error {
+	err := launch.Await(ctx, func(ctx context.Context) error {
 		a, err := c.do(ctx, "GET", s.url, nil)
 		if err == nil && a.status != 200 {
 			return fmt.Errorf("%v, want 200", a)

@@ -1,10 +1,4 @@
-// Package goclient is a part of the test harness that imitates programs that take holds with package client. They
-// run in the harness, so that their requests are on its clock. To kill one is to do what the kernel does to a
-// process that dies: its connections are closed without a last word, and none is made again.
-//
-// This package is part of the test harness: programs should use the packages ringlimit (to embed a node),
-// client (to call a cluster) and ringlimittest (in tests) instead.
-package goclient
+package load
 
 import (
 	"context"
@@ -14,24 +8,25 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
-	"github.com/ringlimit/ringlimit/chaos/load"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// Program implements load.Program. Safe for concurrent use.
+// A Program imitates a program that takes holds with package client, and so chooses its nodes by itself. It runs in
+// the harness, so that its requests are on the harness's clock. To kill one is to do what the kernel does to a process
+// that dies: its connections are closed without a last word, and none is made again. Safe for concurrent use.
 type Program struct {
 	client *client.Client
-	life   *load.Life
+	life   *Life
 
 	mu    sync.Mutex
 	conns []net.Conn
 	dead  bool
 }
 
-// Start starts a program that knows these gRPC addresses. Close it, also after Kill.
-func Start(addresses []string, patience time.Duration) (_ *Program, err error) {
-	p := &Program{life: load.NewLife()}
+// StartProgram starts a program that knows these gRPC addresses. Close it, also after Kill.
+func StartProgram(addresses []string, patience time.Duration) (_ *Program, err error) {
+	p := &Program{life: NewLife()}
 	p.client, err = client.New(client.Config{Addresses: addresses, Timeout: patience, Dial: p.dial})
 	return p, err
 }
@@ -67,14 +62,11 @@ func (p *Program) Kill(h *history.History) {
 // Close waits until the client's goroutines have ended.
 func (p *Program) Close() { p.client.Close() }
 
-// Life implements load.Program.
-func (p *Program) Life() *load.Life { return p.life }
-
-// Reserve implements load.Program.
-func (p *Program) Reserve(ctx context.Context, key, route string, cost int64) (load.Grant, error) {
+// reserve asks for a hold. cost is 0 for a slot of a concurrency limit.
+func (p *Program) reserve(ctx context.Context, key, route string, cost int64) (grant, error) {
 	hold, v, err := p.client.Reserve(ctx, limit.Request{Key: key, Route: route, Cost: cost})
 	if v.Source == limit.SourceForwarded { // HTTP does not tell the two apart
 		v.Source = limit.SourceOwner
 	}
-	return load.Grant{Allowed: v.Allowed, Source: v.Source.String(), Settle: hold.Settle}, err
+	return grant{Allowed: v.Allowed, Source: v.Source.String(), Settle: hold.Settle}, err
 }
