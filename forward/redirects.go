@@ -3,7 +3,7 @@ package forward
 import (
 	"sync/atomic"
 
-	"github.com/ringlimit/ringlimit/forward/fallback/copies"
+	"github.com/ringlimit/ringlimit/forward/fallback"
 	"github.com/ringlimit/ringlimit/membership"
 )
 
@@ -32,11 +32,7 @@ func (t *routes) inheritRedirects(previous *routes) {
 		if at == 0 {
 			continue
 		}
-		var to membership.NodeID
-		if i := old.to.Load(); i != none {
-			to = previous.ring.Nodes()[i]
-		}
-		t.noteRedirect(partition, to, at)
+		t.noteRedirect(partition, previous.ring.Node(int(old.to.Load())), at)
 	}
 }
 
@@ -46,7 +42,7 @@ func (rs redirects) recent(partition int, now int64) bool {
 		return false
 	}
 	at := rs[partition].at.Load()
-	return at != 0 && now-at < int64(copies.TakeoverTime)
+	return at != 0 && now-at < int64(fallback.TakeoverTime)
 }
 
 // RedirectedTo returns the node to which calls for a partition have been redirected lately, if it is in the ring.
@@ -56,9 +52,6 @@ func (r *Router) RedirectedTo(partition int) (id membership.NodeID, ok bool) {
 	if !t.redirects.recent(partition, r.cfg.Now()) {
 		return "", false
 	}
-	i := t.redirects[partition].to.Load()
-	if i == none {
-		return "", false
-	}
-	return t.ring.Nodes()[i], true
+	id = t.ring.Node(int(t.redirects[partition].to.Load()))
+	return id, id != ""
 }

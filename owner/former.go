@@ -2,7 +2,7 @@ package owner
 
 import "iter"
 
-// Former holds the counters that a table had under its previous seed, until they are placed again.
+// Former holds the counters that a table had under its previous seed, until they are hashed again.
 // Their memory stays accounted to the table. It is not safe for concurrent use.
 type Former struct {
 	table      *Table
@@ -17,12 +17,13 @@ func (t *Table) Detach() *Former {
 	for i := range t.partitions {
 		from, to := &t.partitions[i], &former.partitions[i]
 		from.mu.Lock()
-		TalliesOf(t).changePhase(from, None)
+		t.tallies().changePhase(from, None)
 		to.phase, from.phase = from.phase, None
 		from.memory.setPhase(None)
-		to.marks, from.marks = from.marks, nil
-		to.totals, from.totals = from.totals, spilledTotals{}
-		to.branchings, from.branchings = from.branchings, nil
+		to.marks, to.totals, to.branchings = from.marks, from.totals, from.branchings
+		from.marks.clear()
+		from.totals.clear()
+		from.branchings.clear()
 		to.tombstoneBytes, from.tombstoneBytes = from.tombstoneBytes, 0
 		t.dropAllPastLoans(from)
 		t.dropHolds(from)

@@ -85,7 +85,7 @@ func (p *partition) lineFor(rule *algorithm.Rule) Line {
 func (p *partition) ownLine(s *slot) Line {
 	line := s.line()
 	if line == branched {
-		line = p.branchings[s.id].own
+		line = p.branchings.m[s.id].own
 	}
 	if p.apart || line == noLine {
 		return p.line
@@ -105,5 +105,5 @@ func reportLine(report algorithm.HoldRef) Line {
 	if report.Kind != algorithm.Guess {
 		return noLine
 	}
-	return NewLine(report.Holder)
+	return NewLine(report.Requester)
 }

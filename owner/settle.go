@@ -11,12 +11,12 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// endHold answers a Settle. One of a hold that this node does not know is charged all the same: its holder was
+// endHold answers a Settle. One of a hold that this node does not know is charged all the same: its requester was
 // taken for dead, or has admitted it by on_failure. But its cost is dropped if not even the margin has room for
 // its counter, because a flood can cause any number of such holds.
 func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) error {
-	by := t.holder(p, now, c.Hold.Holder)
-	h, known := by.running[c.Hold.Serial]
+	by := t.requester(p, now, c.Hold.Requester)
+	h, known := by.running.m[c.Hold.Serial]
 	first := known || !by.hasSettled(c.Hold.Serial)
 	if first && c.Cost > 0 && c.Rule.Algorithm != limit.Concurrency {
 		s, err := t.slotFor(p, now, c, withinMargin)
@@ -43,7 +43,7 @@ func (t *Table) endHold(p *partition, now int64, c *Call, v *limit.Verdict) erro
 // chargeHold charges what a Settle has cost. If the hold is not known, h is zero.
 func (t *Table) chargeHold(p *partition, s *slot, now int64, c *Call, h *hold, known bool) {
 	if known {
-		h.Held = p.holds.sums[h.id].carried(t.rules.at(s.rule.number()), h.Held)
+		h.Held = p.holds.sums.m[h.id].carried(t.rules.at(s.rule.number()), h.Held)
 	}
 	t.settleEnded(p, s, now, c, h.Held)
 	held, cost := h.Held, c.Cost
@@ -68,15 +68,15 @@ func (t *Table) spend(p *partition, s *slot, now int64, h algorithm.Held, cost i
 
 // sharedHold is a hold of a bucket that has to wait for its turn to fade.
 type sharedHold struct {
-	at             int64
-	holder, serial uint64
+	at                int64
+	requester, serial uint64
 }
 
 func (a sharedHold) compare(b sharedHold) int {
 	if a.at != b.at {
 		return cmp.Compare(a.at, b.at)
 	}
-	return cmp.Or(cmp.Compare(a.serial, b.serial), cmp.Compare(a.holder, b.holder))
+	return cmp.Or(cmp.Compare(a.serial, b.serial), cmp.Compare(a.requester, b.requester))
 }
 
 // fadeHolds reduces what long holds count for. It changes no counter's state.
@@ -84,8 +84,8 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	p.holds.due = math.MaxInt64
 	p.holds.rested = now + int64(restAfterFading(p.holds.len()))
 	var shared []sharedHold
-	for id, by := range p.holds.holders {
-		for serial, h := range by.running {
+	for id, by := range p.holds.requesters {
+		for serial, h := range by.running.m {
 			if h.state != Running { // a doubtful hold may have been refused
 				continue
 			}
@@ -99,7 +99,7 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 				continue
 			}
 			p.holds.fade(now, rule, state, &h)
-			by.running[serial] = h
+			by.running.m[serial] = h
 		}
 	}
 
@@ -107,14 +107,14 @@ func (t *Table) fadeHolds(p *partition, now int64) {
 	slices.SortFunc(shared, sharedHold.compare)
 	states := map[ID]algorithm.State{}
 	for _, next := range shared {
-		by := p.holds.holders[next.holder]
-		h := by.running[next.serial]
+		by := p.holds.requesters[next.requester]
+		h := by.running.m[next.serial]
 		rule, state := t.counterOf(p, &h)
 		if later, seen := states[h.id]; seen {
 			state = later
 		}
 		states[h.id] = p.holds.fade(now, rule, state, &h)
-		by.running[next.serial] = h
+		by.running.m[next.serial] = h
 	}
 }
 
@@ -135,7 +135,7 @@ func (t *Table) counterOf(p *partition, h *hold) (*algorithm.Rule, algorithm.Sta
 // fade updates one hold and its counter's sum, and returns the state from [algorithm.Rule.Fade]. A hold that no longer
 // counts becomes Lapsed.
 func (hs *holds) fade(now int64, rule *algorithm.Rule, state algorithm.State, h *hold) algorithm.State {
-	sum := hs.sums[h.id]
+	sum := hs.sums.m[h.id]
 	counted := h.counts()
 	state, h.Held = rule.Fade(state, now, sum.carried(rule, h.Held))
 	if h.Counts() == 0 {
@@ -144,6 +144,6 @@ func (hs *holds) fade(now int64, rule *algorithm.Rule, state algorithm.State, h 
 		hs.due = min(hs.due, h.Until)
 	}
 	sum.units = max(0, sum.units-counted+h.counts())
-	hs.sums[h.id] = sum
+	hs.sums.m[h.id] = sum
 	return state
 }

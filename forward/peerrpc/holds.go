@@ -17,18 +17,14 @@ import (
 
 // Holds is a node's side of holds.
 type Holds interface {
-	// Reported takes a holder's report, and returns the partitions whose lists it is to send.
+	// Reported takes a requester's report, and returns the partitions whose lists it is to send.
 	Reported(from membership.NodeID, boot membership.BootID, r *hold.Report) (differing []int)
 	// Holding says which nodes hold some of a counter that this node decides for.
 	Holding(counter []byte) []hold.Share
 }
 
 func (s *Server) admitToHolds(ctx context.Context) (caller, error) {
-	from, err := s.admit(ctx)
-	if err == nil && s.cfg.Holds == nil {
-		err = status.Error(codes.Unimplemented, "this node does not support holds")
-	}
-	return from, err
+	return s.admitTo(ctx, s.cfg.Holds != nil, "support holds")
 }
 
 // Reconcile implements the peer protocol.

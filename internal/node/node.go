@@ -71,9 +71,9 @@ type Node struct {
 	recovery   recovery.Budget // for all that the node repeats
 	server     *peerrpc.Server
 	regions    *region.Regions
-	regionPort net.Listener  // nil: other regions connect to other nodes
-	lenders    region.Owners // for other regions
-	seed       *owner.Place  // of the hash of counters; it changes when clusters merge
+	regionPort net.Listener      // nil: other regions connect to other nodes
+	lenders    region.Owners     // for other regions
+	seed       *owner.SharedSeed // of the hash of counters; it changes when clusters merge
 	rules      *live.Rules
 	hiding     *hiding.Policy // of the keys that the rules name
 	namer      *rules.Namer   // nil: clients are counted by their keys

@@ -61,7 +61,7 @@ func (p *peer) converse(d time.Duration, answering ...membership.NodeID) traffic
 			case *Replicate:
 				receipts := &ReplicateReply{}
 				for _, b := range m.Batches {
-					receipts.Receipts = append(receipts.Receipts, Receipt{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
+					receipts.Confirmations = append(receipts.Confirmations, Confirmation{Partition: b.Partition, Stream: b.Stream, Number: b.Number})
 				}
 				reply = receipts
 			}
@@ -151,8 +151,9 @@ func TestAMemberThatWithdrawsIsStillReachable(t *testing.T) {
 // holdsIn is a registry with holds in one partition.
 type holdsIn int
 
-func (h holdsIn) Has(partition int) bool   { return partition == int(h) }
-func (holdsIn) In(int, int64) []owner.Hold { return nil }
+func (h holdsIn) Has(partition int) bool     { return partition == int(h) }
+func (holdsIn) In(int, int64) []owner.Hold   { return nil }
+func (h holdsIn) PartitionsWithHolds() []int { return []int{int(h)} }
 
 func TestTheOwnerOfAHoldGetsEveryHeartbeat(t *testing.T) {
 	p, others := settledFleet(t, 60)

@@ -25,7 +25,7 @@ type Cluster struct {
 	parts  Parts
 	nobody *ring.Ring // of no members
 
-	seed   *owner.Place               // of the hash of counters
+	seed   *owner.SharedSeed          // of the hash of counters
 	birth  atomic.Pointer[live.Birth] // of the cluster, as far as this node has its record
 	merger *merger
 
@@ -47,7 +47,7 @@ func Open(cfg Config) (*Cluster, error) {
 	if cfg.DataDir != "" {
 		c.loadBirth()
 	}
-	c.seed = owner.NewPlace(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
+	c.seed = owner.NewSharedSeed(owner.Seed(cmp.Or(c.birth.Load().Seed, cfg.SecretBirth.Seed)))
 	return c, nil
 }
 
@@ -55,7 +55,7 @@ func Open(cfg Config) (*Cluster, error) {
 func (c *Cluster) Connect(parts Parts) { c.parts = parts }
 
 // Seed returns the seed of the hash of counters, which changes when the node moves.
-func (c *Cluster) Seed() *owner.Place { return c.seed }
+func (c *Cluster) Seed() *owner.SharedSeed { return c.seed }
 
 // Birth returns the cluster's record, as far as this node has it.
 func (c *Cluster) Birth() live.Birth { return *c.birth.Load() }

@@ -47,7 +47,7 @@ func (r *reader) Members() []membership.NodeID {
 }
 
 func (r *reader) Search(ctx context.Context, id membership.NodeID, q *search.Query) (search.Answer, error) {
-	seed := r.known.Place.Seed()
+	seed := r.known.Seed.Load()
 	if id == r.Roster.ID() {
 		return r.searchOwn(ctx, seed, q), nil
 	}

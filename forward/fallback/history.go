@@ -1,9 +1,4 @@
-// Package copies is internal machinery that has the policy by which on_failure: local decides from the copies of a
-// counter: which nodes it asks, how it combines their answers, and what it allows if none answers. Package fallback
-// puts these parts together.
-//
-// This package carries no promise of compatibility.
-package copies
+package fallback
 
 import (
 	"slices"
@@ -56,7 +51,7 @@ func (h History) Owner(partition int) membership.NodeID {
 	if h.current == nil {
 		return ""
 	}
-	return nodeAt(h.current, h.current.Owner(partition))
+	return h.current.OwnerID(partition)
 }
 
 // Standbys returns the nodes at which the owner may keep its replica. There are two if the owner is young, because it
@@ -77,7 +72,7 @@ func (h History) Nodes(partition int, now int64, delayed bool) []membership.Node
 	}
 	nodes := h.Standbys(partition)
 	for _, r := range h.earlier {
-		formerOwner := nodeAt(r.Ring, r.Owner(partition))
+		formerOwner := r.OwnerID(partition)
 		if formerOwner != owner && (delayed || r.isRecent(now)) {
 			nodes = h.with(nodes, owner)
 			nodes = h.with(nodes, formerOwner)
@@ -88,8 +83,8 @@ func (h History) Nodes(partition int, now int64, delayed bool) []membership.Node
 }
 
 func (h History) withStandbys(nodes []membership.NodeID, r *ring.Ring, partition int) []membership.NodeID {
-	nodes = h.with(nodes, nodeAt(r, r.PreferredStandby(partition)))
-	return h.with(nodes, nodeAt(r, r.Standby(partition)))
+	nodes = h.with(nodes, r.Node(r.PreferredStandby(partition)))
+	return h.with(nodes, r.Node(r.Standby(partition)))
 }
 
 // with adds a node to a set, if the node is in the current ring.
@@ -98,11 +93,4 @@ func (h History) with(nodes []membership.NodeID, node membership.NodeID) []membe
 		return nodes
 	}
 	return append(nodes, node)
-}
-
-func nodeAt(r *ring.Ring, index int) membership.NodeID {
-	if index < 0 {
-		return ""
-	}
-	return r.Nodes()[index]
 }
