@@ -44,14 +44,7 @@ func (b blackout) happen(w *world) {
 	w.after(w.between(1500*ms, 3*s), func() { b.end(w, all, stop) })
 }
 
-func (w *world) upNodes() (up []*node) {
-	for _, n := range w.nodes {
-		if n.up {
-			up = append(up, n)
-		}
-	}
-	return up
-}
+func (w *world) upNodes() []*node { return w.nodesWhere(func(n *node) bool { return n.up }) }
 
 // when does something as soon as a condition holds.
 func (w *world) when(reached func() bool, do func()) {

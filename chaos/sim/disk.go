@@ -62,7 +62,7 @@ func (n *node) writePartition(p int) {
 	}
 	delete(n.writer.copies, p)
 	pages = append(n.disk[p], pages...)
-	n.disk[p] = pages[max(0, len(pages)-mostPages-n.w.cfg.OldPages):]
+	n.disk[p] = pages[max(0, len(pages)-mostPages):]
 }
 
 // page copies a partition from the table.

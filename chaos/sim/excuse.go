@@ -23,12 +23,7 @@ func (o *oracle) part(lasts int64) {
 
 // apart says that there may be several pieces.
 func (o *oracle) apart() bool {
-	for _, s := range o.splits {
-		if o.w.now <= s.until {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(o.splits, func(s *split) bool { return o.w.now <= s.until })
 }
 
 // began takes note that a node holds a partition from now on. In a split, that

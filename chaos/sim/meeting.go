@@ -54,7 +54,7 @@ const meeting = 3 * s
 
 // look has a node that serves leave its cluster if there is a larger one.
 func (n *node) look() {
-	if n.running() && n.core.Self().State == membership.Serving && bootstrap.Seed(n.living(), firstSeed) != n.seed {
+	if n.isServing() && bootstrap.Seed(n.living(), firstSeed) != n.seed {
 		n.core.Become(n.clock(), membership.Joining)
 		n.perform()
 		n.enter(n.boots)

@@ -66,7 +66,6 @@ type oracle struct {
 	mostHolders      int
 	asked            int
 	unanswered       int
-	verdicts         int
 	refusals         int
 	worst            float64  // excess, in percent of the limit
 	worstBare        float64  // the same of the keys that have no replicas
@@ -109,7 +108,6 @@ func (k *key) call(n *node) owner.Call {
 
 // decided takes note of a verdict.
 func (o *oracle) decided(n *node, k *key, allowed bool) {
-	o.verdicts++
 	o.w.note("%d %s: %s %v\n", o.w.now, n.id, k.name, allowed)
 	if !o.apart() && o.held(k.partition, n) {
 		o.wrong("%s decides for partition %d beside another", n.id, k.partition)

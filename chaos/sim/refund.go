@@ -217,21 +217,15 @@ func (o *oracle) judgeRefunds(k *key) {
 func (s *store) withMarkFlaws(p int, entries []owner.Entry) []owner.Entry {
 	switch flaw := s.n.w.cfg.flaw; {
 	case flaw == stubbornThaw && s.n.frozen(p):
-		return withoutMarks(entries)
+		entries = slices.Clone(entries)
+		for i := range entries {
+			entries[i].Mark = algorithm.Mark{}
+		}
 	case flaw == timelessResets:
 		entries = slices.Clone(entries)
 		for i := range entries {
 			entries[i].Mark.HasReset = false
 		}
-	}
-	return entries
-}
-
-// withoutMarks returns a copy of the entries that has no marks.
-func withoutMarks(entries []owner.Entry) []owner.Entry {
-	entries = slices.Clone(entries)
-	for i := range entries {
-		entries[i].Mark = algorithm.Mark{}
 	}
 	return entries
 }

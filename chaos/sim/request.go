@@ -6,7 +6,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -51,7 +50,7 @@ type errand struct {
 // someRequest begins a request at some node.
 func (w *world) someRequest() {
 	n, k := w.nodes[w.rand.IntN(len(w.nodes))], w.holding.counters[w.rand.IntN(len(w.holding.counters))]
-	if w.now >= lastRequest || !n.running() || n.core.Self().State != membership.Serving {
+	if w.now >= lastRequest || !n.isServing() {
 		return
 	}
 	r, kind := &request{by: n.holder, counter: k, units: 1}, algorithm.Exact

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
 )
 
 // With Config.Summed, several holders count apart, and merges add their usage up. A meter may end too low, but never too
@@ -19,15 +18,8 @@ type SumResult struct {
 	InDoubt           int64 // requests that on_failure allowed, and whose gateway never learned whether an owner had counted them
 }
 
-// summing is the part of metering for a run with Config.Summed.
-type summing struct {
-	sums      SumResult
-	sumsUntil int64 // when the requests end
-}
-
 // startSums replaces the usual meters by meters that have refunds instead of resets, and last for any run.
 func (o *metering) startSums() {
-	w := o.w
 	for i := range 2 * meterAlgorithms {
 		spec := meterSpec(i % meterAlgorithms)
 		spec.Window = 300 * 24 * time.Hour
@@ -35,13 +27,7 @@ func (o *metering) startSums() {
 		m.old.OnFailure = limit.FailAllow
 		m.undoes = i >= meterAlgorithms
 	}
-	o.summing = summing{sumsUntil: lastRequest}
-	w.every(s/int64(w.cfg.Metered), func() {
-		n, m := w.nodes[w.rand.IntN(len(w.nodes))], o.meters[w.rand.IntN(len(o.meters))]
-		if w.now < o.sumsUntil && n.running() && n.core.Self().State == membership.Serving {
-			m.checks = append(m.checks, w.ask(n, &m.key))
-		}
-	})
+	o.w.every(s/int64(o.w.cfg.Metered), o.someCheck)
 }
 
 // staysQueued reports whether a check never leaves its gateway, because a real connection carries only a few frames that

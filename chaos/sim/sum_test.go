@@ -68,7 +68,7 @@ func TestSplitsAddUp(t *testing.T) {
 			})
 			w.open()
 			w.runUntil(calmFor)
-			w.metering.sumsUntil = w.now + lasts
+			w.metering.until = w.now + lasts
 			side := map[*node]byte{}
 			for k, n := range w.nodes {
 				side[n] = sides[k]

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 )
 
@@ -43,12 +42,14 @@ type metering struct {
 	byName map[string]*meter
 	unread map[link]int // see staysQueued
 
+	until int64 // when the requests end
+
 	exact ExactResult
-	summing
+	sums  SumResult
 }
 
 func (w *world) startMeters() {
-	o := &metering{w: w, byName: map[string]*meter{}, unread: map[link]int{}}
+	o := &metering{w: w, byName: map[string]*meter{}, unread: map[link]int{}, until: lastRequest}
 	w.metering = o
 	if w.cfg.Exact {
 		o.startUsers()
@@ -122,7 +123,7 @@ func (o *metering) someCheck() {
 	if w.cfg.Quotas {
 		n = o.gatewayOf(m, n)
 	}
-	if w.now < lastRequest && n.running() && n.core.Self().State == membership.Serving {
+	if w.now < o.until && n.isServing() {
 		m.checks = append(m.checks, w.ask(n, &m.key))
 	}
 }
@@ -210,20 +211,16 @@ func (o *metering) verdict() {
 		}
 	}
 	for _, m := range o.meters {
-		if o.w.cfg.Exact {
+		holder := o.w.holder(m.partition)
+		switch {
+		case o.w.cfg.Exact:
 			o.judgeExactly(m)
-			continue
-		}
-		if o.w.cfg.Summed {
+		case o.w.cfg.Summed:
 			o.judgeSum(m)
-			continue
-		}
-		if o.w.cfg.Quotas {
+		case o.w.cfg.Quotas:
 			o.judgeQuota(m)
-			continue
-		}
-		if n := o.w.holder(m.partition); n != nil {
-			o.judge(m, m.usedAt(n))
+		case holder != nil:
+			o.judge(m, m.usedAt(holder))
 		}
 	}
 }

@@ -87,7 +87,7 @@ func (x *waiter) ask() {
 		x.node = w.nodes[w.rand.IntN(len(w.nodes))]
 	}
 	n := x.node
-	if !n.running() || n.core.Self().State != membership.Serving {
+	if !n.isServing() {
 		x.node = nil
 		w.after(10*ms, x.ask)
 		return

@@ -2,9 +2,9 @@ package sim
 
 import (
 	"fmt"
+	"hash"
 	"hash/fnv"
 	"hash/maphash"
-	"io"
 	"math/rand/v2"
 	"time"
 
@@ -53,10 +53,7 @@ type world struct {
 	metering     *metering                                // nil in a run without Config.Metered
 	trace        func(format string, args ...any)         // nil, or told what is noted
 	spy          func(from, to *node, m transfer.Message) // nil, or told what nodes say to each other
-	hash         interface {
-		io.Writer
-		Sum64() uint64
-	}
+	hash         hash.Hash64
 }
 
 func newWorld(cfg Config) *world {

@@ -19,13 +19,8 @@ func (n *node) configuredZone() string {
 }
 
 // zoneMates returns the processes in a node's zone, including the node's own.
-func (w *world) zoneMates(n *node) (mates []*node) {
-	for _, other := range w.nodes {
-		if other.up && other.sharesZone(n) {
-			mates = append(mates, other)
-		}
-	}
-	return mates
+func (w *world) zoneMates(n *node) []*node {
+	return w.nodesWhere(func(other *node) bool { return other.up && other.sharesZone(n) })
 }
 
 func (n *node) sharesZone(other *node) bool {
