@@ -7,7 +7,7 @@ import (
 )
 
 func (c *compiler) audit(at, text string) time.Duration {
-	c.audits = true
+	c.made.Audits = true
 	return c.span(at, text, 0, maxSpan)
 }
 
@@ -43,11 +43,11 @@ func (c *compiler) checkAudited(all []Class) {
 		class := &all[i]
 		path := fmt.Sprintf("$.counters[%d]", i)
 		switch {
-		case c.audits && (class.Holds() || class.Once):
+		case c.made.Audits && (class.Holds() || class.Once):
 			c.wrong(path, "cannot be audited; the step audit needs counters without holds and without once")
-		case !c.audits && len(class.Costs) > 0:
+		case !c.made.Audits && len(class.Costs) > 0:
 			c.wrong(path+".costs", "needs the step audit")
-		case !c.audits && len(class.With) > 0:
+		case !c.made.Audits && len(class.With) > 0:
 			c.wrong(path+".with", "needs the step audit")
 		}
 	}

@@ -32,24 +32,11 @@ const defaultPatience = 2 * time.Second
 
 // compiler turns a file into a Scenario and collects what is wrong with it.
 type compiler struct {
-	name      string
-	root      *yaml.Node
-	slow      bool // the network can delay
-	loopback  bool // the nodes share this machine's network
-	other     bool // the nodes begin as another program
-	data      bool // they have data directories
-	disk      bool // … each on a file system of its own
-	named     bool // they find each other by a name
-	throttles bool // a step limits their CPU time
-	overloads bool // a step overloads them
-	audits    bool // a step audits the usage
-	clients   int  // how many hold through package client
-	problems  []error
-	counters  []Class  // for steps that name one
-	files     []string // names of rule files, for the same
-	regions   []string // … and of regions
-
-	onPlatform bool // the nodes are pods of a service
+	name     string
+	root     *yaml.Node
+	file     *file
+	made     *Scenario // as far as it has been read; the steps come last
+	problems []error
 }
 
 // wrong reports a problem at a path such as $.steps[3].join.
@@ -59,11 +46,8 @@ func (c *compiler) wrong(path, problem string, args ...any) {
 	c.problems = append(c.problems, fmt.Errorf("%s:%d:%d: %s: %s", c.name, p.Line, p.Column, field, fmt.Sprintf(problem, args...)))
 }
 
-func (c *compiler) line(path string) int { return find(c.root, path).Line }
-
-func (c *compiler) scenario(f *file) *Scenario {
-	c.slow, c.other = Net(f.Network) == Switched, f.From != ""
-	c.data, c.disk, c.named = f.Data || f.Disk != "", f.Disk != "", JoinBy(f.Join) == ByName
+func (c *compiler) scenario() *Scenario {
+	f := c.file
 	s := &Scenario{
 		About:  f.About,
 		Nodes:  c.number("$.nodes", f.Nodes, 1, MaxNodes),
@@ -75,7 +59,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 		Secret: f.Secret,
 		Files:  c.number("$.files", f.Files, 0, 1<<20),
 		Memory: c.size("$.cgroup_memory", f.Memory, minMemory),
-		Data:   c.data,
+		Data:   f.Data || f.Disk != "",
 		Disk:   c.size("$.disk", f.Disk, minDisk),
 		Join:   JoinBy(c.word("$.join_by", f.Join, string(ByRunning), string(ByAddresses), string(ByName))),
 		Client: Client{
@@ -85,6 +69,7 @@ func (c *compiler) scenario(f *file) *Scenario {
 		Zones:  c.zones(f.Zones),
 		Bounds: c.bounds(&f.Bounds),
 	}
+	c.made = s
 	if f.About == "" {
 		c.wrong("$.about", "is missing; say in a sentence what happens")
 	}
@@ -98,7 +83,6 @@ func (c *compiler) scenario(f *file) *Scenario {
 	c.readRegions(f, s)
 	s.Instances = c.instances(f, s)
 	s.Counts = c.classes(f.Counters)
-	c.counters = s.Counts
 	s.Holds = c.holds(f.Holds, s)
 	s.Rules = c.ruleFiles(f.Rules)
 	s.Steps = c.steps("$.steps", f.Steps)
@@ -106,13 +90,10 @@ func (c *compiler) scenario(f *file) *Scenario {
 		c.wrong("$.steps", "are %d with all repetitions; at most %d are allowed", n, maxSteps)
 	}
 	c.checkAudited(s.Counts)
-	s.Audits = c.audits
-	s.Overloads = c.overloads
-	s.Throttles = c.throttles
 	if s.Throttles && s.Memory > 0 {
 		c.wrong("$.cgroup_memory", "cannot be combined with the step throttle")
 	}
-	if c.named && s.Net != Loopback {
+	if s.Join == ByName && s.Net != Loopback {
 		c.wrong("$.join_by", "must not be name with network: %s: the harness resolves names on loopback only", s.Net)
 	}
 	if s.Net == Loopback && cuts(s.Steps) {

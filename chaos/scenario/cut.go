@@ -43,7 +43,7 @@ const longestDelay = 2 * time.Second
 // delaying reads how slow a link is. The switch knows no kinds of packets, and a
 // cut that did both would hide which of the two broke a bound.
 func (c *compiler) delaying(at string, k *cut, made *Cut) {
-	if !c.slow {
+	if Net(c.file.Network) != Switched {
 		c.wrong(at+".delay", "needs network: switch, the only one that can delay")
 	}
 	for _, other := range []struct {

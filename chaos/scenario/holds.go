@@ -34,7 +34,7 @@ func (c *compiler) holds(h *holds, s *Scenario) Holds {
 	if h == nil {
 		return Holds{}
 	}
-	c.clients = c.number("$.holds.clients", h.Clients, 0, maxClients)
+	c.number("$.holds.clients", h.Clients, 0, maxClients)
 	made := Holds{
 		Shortest: c.span("$.holds.shortest", h.Shortest, 0, maxSpan),
 		Longest:  c.span("$.holds.longest", h.Longest, 0, maxSpan),
@@ -67,9 +67,9 @@ func (c *compiler) window(path string, k *counter) time.Duration {
 }
 
 func (c *compiler) killClients(at string, n int) int {
-	if c.clients == 0 {
+	if c.made.Holds.Clients == 0 {
 		c.wrong(at, "needs holds with clients")
 		return n
 	}
-	return c.number(at, n, 1, c.clients)
+	return c.number(at, n, 1, c.made.Holds.Clients)
 }

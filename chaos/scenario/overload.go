@@ -26,8 +26,8 @@ const (
 )
 
 func (c *compiler) overload(at string, o *overload) *Overload {
-	c.throttles = true
-	c.overloads = true
+	c.made.Throttles = true
+	c.made.Overloads = true
 	if len(o.Times) == 0 {
 		c.wrong(at+".times", "is missing; list multiples of the peak rate, such as [2, 10]")
 	}

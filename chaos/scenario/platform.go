@@ -64,7 +64,6 @@ func (c *compiler) platform(f *file) *Platform {
 	if f.Platform == nil {
 		return nil
 	}
-	c.onPlatform = true
 	c.checkPlatformFields("$", setFields(f), platformFields())
 	for i := range f.Counters {
 		at := fmt.Sprintf("$.counters[%d]", i)
@@ -83,14 +82,14 @@ func (c *compiler) platform(f *file) *Platform {
 // checkPlatformFields reports the fields that are set, but do not work on the scenario's platform.
 func (c *compiler) checkPlatformFields(at string, set, allowed []string) {
 	for _, field := range set {
-		if c.onPlatform && !slices.Contains(allowed, field) {
+		if c.file.Platform != nil && !slices.Contains(allowed, field) {
 			c.wrong(at+"."+field, "cannot be combined with platform; expected one of %s", strings.Join(allowed, ", "))
 		}
 	}
 }
 
 func (c *compiler) deploy(at string, s *step) *Deploy {
-	if !c.onPlatform {
+	if c.file.Platform == nil {
 		c.wrong(at, "needs the scenario's platform")
 	}
 	switch {

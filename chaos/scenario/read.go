@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"strconv"
 	"strings"
 
@@ -270,16 +271,10 @@ func Read(name string, data []byte) (*Scenario, error) {
 	if err := doc.Root.Load(&f, yaml.WithKnownFields(), yaml.WithUniqueKeys()); err != nil {
 		return nil, placed(name, err)
 	}
-	c := &compiler{name: name, root: doc.Root}
-	s := c.scenario(&f)
-	s.Name = title(name)
+	c := &compiler{name: name, root: doc.Root, file: &f}
+	s := c.scenario()
+	s.Name = strings.TrimSuffix(path.Base(name), ".yaml")
 	return s, errors.Join(c.problems...)
-}
-
-// title is the file's name without folders and ending.
-func title(name string) string {
-	name = name[strings.LastIndexByte(name, '/')+1:]
-	return strings.TrimSuffix(name, ".yaml")
 }
 
 // placed puts file and line before what the YAML library says.

@@ -55,14 +55,12 @@ var regionName = regexp.MustCompile(`^[a-z][a-z0-9]{0,30}$`)
 func (c *compiler) readRegions(f *file, s *Scenario) {
 	for i, r := range f.Regions {
 		at := fmt.Sprintf("$.regions[%d]", i)
-		if !regionName.MatchString(r.Name) || r.Name == Everywhere || slices.Contains(c.regions, r.Name) {
+		if !regionName.MatchString(r.Name) || r.Name == Everywhere || c.hasRegion(r.Name) {
 			c.wrong(at+".name", "%q is no name for a region, or is there twice; write it like eu", r.Name)
 		}
 		c.number(at+".weight", r.Weight, 1, maxWeight)
-		c.regions = append(c.regions, r.Name)
+		s.Regions = append(s.Regions, r)
 	}
-	s.Regions = f.Regions
-	c.loopback = s.Net == Loopback
 	if f.LinkDelay != "" {
 		c.needRelays("$.link_delay")
 		s.LinkDelay = c.span("$.link_delay", f.LinkDelay, 0, longestDelay)
@@ -76,17 +74,21 @@ func (c *compiler) readRegions(f *file, s *Scenario) {
 }
 
 func (c *compiler) needRelays(at string) {
-	if !c.loopback {
+	if c.made.Net != Loopback {
 		c.wrong(at, "needs network: loopback; on other networks, use the step cut")
 	}
-	if len(c.regions) == 0 {
+	if len(c.made.Regions) == 0 {
 		c.wrong(at, "needs the scenario's regions")
 	}
 }
 
+func (c *compiler) hasRegion(name string) bool {
+	return slices.ContainsFunc(c.made.Regions, func(r Region) bool { return r.Name == name })
+}
+
 // region checks the name of a region, which may also be one of the words.
 func (c *compiler) region(at, name string, words ...string) {
-	if !slices.Contains(c.regions, name) && !slices.Contains(words, name) {
+	if !c.hasRegion(name) && !slices.Contains(words, name) {
 		c.wrong(at, "%q is none of the scenario's regions", name)
 	}
 }

@@ -35,9 +35,10 @@ func (c *compiler) setup(at string, s *setup) *Setup {
 		made.Clock = &d
 	}
 	if s.Rules != "" {
-		c.word(at+".rules", s.Rules, append([]string{OwnRules}, c.files...)...)
+		files := slices.Sorted(maps.Keys(c.made.Rules))
+		c.word(at+".rules", s.Rules, append([]string{OwnRules}, files...)...)
 	}
-	if s.Back != nil && !c.other {
+	if s.Back != nil && c.made.From == "" {
 		c.wrong(at+".back", "needs the scenario's from: there is no program to go back to")
 	}
 	return made
@@ -52,7 +53,7 @@ func (c *compiler) dataOf(at, text string, words ...string) string {
 	switch {
 	case err != nil:
 		c.wrong(at, "is %q; it must be %s", text, strings.Join(append(words, "the number of a node"), ", "))
-	case !c.data || c.disk:
+	case !c.file.Data || c.file.Disk != "":
 		c.wrong(at, "needs the scenario's data: true, without a disk for each")
 	}
 	c.number(at, n, 0, MaxNodes-1)
@@ -72,14 +73,14 @@ func (c *compiler) await(at string, a *await) *Await {
 }
 
 func (c *compiler) names(at, text string) Names {
-	if !c.named {
+	if c.made.Join != ByName {
 		c.wrong(at, "needs the scenario's join_by: name")
 	}
 	return Names(c.word(at, text, string(AllNames), string(ReadyNames), string(NoNames), string(FailingNames), string(SilentNames)))
 }
 
 func (c *compiler) fill(at, nodes string, full bool) *Disk {
-	if !c.disk {
+	if c.file.Disk == "" {
 		c.wrong(at, "needs the scenario's disk, such as 8MiB: no other may be filled")
 	}
 	return &Disk{c.target(at, nodes), full}
@@ -96,7 +97,6 @@ func (c *compiler) ruleFiles(all map[string]map[string]int64) map[string]map[str
 		for _, class := range slices.Sorted(maps.Keys(all[name])) {
 			c.limitOf(at, at+"."+class, class, all[name][class])
 		}
-		c.files = append(c.files, name)
 	}
 	return all
 }
@@ -108,11 +108,11 @@ func (c *compiler) limit(at string, l *limit) *Limit {
 
 // limitOf checks a limit that a class gets in place of its own.
 func (c *compiler) limitOf(atClass, atLimit, class string, limit int64) {
-	i := slices.IndexFunc(c.counters, func(k Class) bool { return k.Name == class })
+	i := slices.IndexFunc(c.made.Counts, func(k Class) bool { return k.Name == class })
 	switch {
 	case i < 0:
 		c.wrong(atClass, "%q is none of the counters", class)
-	case limit < 1 || limit > c.counters[i].Limit:
-		c.wrong(atLimit, "must be from 1 to the limit that the counter begins with (%d), by which it is judged; is %d", c.counters[i].Limit, limit)
+	case limit < 1 || limit > c.made.Counts[i].Limit:
+		c.wrong(atLimit, "must be from 1 to the limit that the counter begins with (%d), by which it is judged; is %d", c.made.Counts[i].Limit, limit)
 	}
 }

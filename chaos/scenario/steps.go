@@ -23,7 +23,7 @@ func (c *compiler) steps(path string, all []step) []Step {
 		}
 		c.checkPlatformFields(at, set, platformSteps())
 		s := c.step(at, &all[i])
-		s.Line = c.line(at)
+		s.Line = find(c.root, at).Line
 		steps = append(steps, s)
 	}
 	return steps
@@ -118,7 +118,7 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 	case s.Overload != nil:
 		return Step{Overload: c.overload(at+".overload", s.Overload)}
 	case s.Restart != nil:
-		if s.Restart.Back && !c.other {
+		if s.Restart.Back && c.made.From == "" {
 			c.wrong(at+".restart.back", "needs the scenario's from: there is no program to go back to")
 		}
 		return Step{Restart: &Restart{
@@ -143,7 +143,7 @@ func (c *compiler) nodeStep(at string, s *step) Step {
 }
 
 func (c *compiler) throttle(at string, t *throttle) *Throttle {
-	c.throttles = true
+	c.made.Throttles = true
 	return &Throttle{
 		Nodes:   c.target(at+".nodes", t.Nodes),
 		Percent: c.number(at+".percent", t.Percent, 1, 100),
