@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,15 +33,8 @@ var errInconclusive = errors.New("a run was inconclusive")
 // settings are the command's flags.
 type settings struct {
 	json, keep, list bool
-	seed             uint64
-	duration         time.Duration
-	nodes            int
-	fault, binary    string
-	builds           map[string]string // other programs, by their fault or revision
-	report           string
-	serve            []string
-	stalls           play.Stalls
-	busyLoops        int
+	fault, report    string
+	play.Options
 }
 
 func run(ctx context.Context, args []string, out, problems io.Writer) int {
@@ -80,7 +72,7 @@ func command(out, problems io.Writer) *cobra.Command {
 			if len(args) == 0 || s.list {
 				return list(out)
 			}
-			scenarios, err := find(args, s.nodes)
+			scenarios, err := find(args, s.Nodes)
 			if err != nil {
 				return err
 			}
@@ -98,31 +90,31 @@ func (s *settings) bind(cmd *cobra.Command) {
 	fs.BoolVar(&s.list, "list", false, "list the scenarios")
 	fs.BoolVar(&s.json, "json", false, "the verdict as JSON, one object a scenario")
 	fs.BoolVar(&s.keep, "keep", false, "keep the logs of the nodes, also when all went well")
-	fs.Uint64Var(&s.seed, "seed", 0, "chooses keys, nodes and victims (0: a new one each time, which the table tells)")
-	fs.DurationVar(&s.duration, "duration", 0, "how long the repetitions of a scenario go on (0: as often as it says)")
-	fs.IntVar(&s.nodes, "nodes", 0, "how many nodes to begin with (default: as many as the scenario says)")
-	fs.Var(&s.stalls, "stalls", "keep stopping random nodes for a time in this range, such as 100ms-300ms")
-	fs.IntVar(&s.busyLoops, "busy-loops", 0, "how many busy processes compete with the nodes for CPU time")
-	fs.StringArrayVar(&s.serve, "serve", nil, "a flag for every node, such as --serve=--deadline=1s (repeatable)")
+	fs.Uint64Var(&s.Seed, "seed", 0, "chooses keys, nodes and victims (0: a new one each time, which the table tells)")
+	fs.DurationVar(&s.Duration, "duration", 0, "how long the repetitions of a scenario go on (0: as often as it says)")
+	fs.IntVar(&s.Nodes, "nodes", 0, "how many nodes to begin with (default: as many as the scenario says)")
+	fs.Var(&s.Stalls, "stalls", "keep stopping random nodes for a time in this range, such as 100ms-300ms")
+	fs.IntVar(&s.BusyLoops, "busy-loops", 0, "how many busy processes compete with the nodes for CPU time")
+	fs.StringArrayVar(&s.Flags, "serve", nil, "a flag for every node, such as --serve=--deadline=1s (repeatable)")
 	fs.StringVar(&s.report, "report", "", "file for a report of all scenarios as one HTML page")
 	fs.StringVar(&s.fault, "fault", "", "build the program under test with this fault; chaos/fault/faults.go lists them")
-	fs.StringVar(&s.binary, "binary", "", "program under test (empty: it is built from this repository)")
+	fs.StringVar(&s.Binary, "binary", "", "program under test (empty: it is built from this repository)")
 }
 
 // validate is told whether a number of nodes was asked for.
 func (s *settings) validate(nodes bool) error {
 	switch {
-	case nodes && (s.nodes < 1 || s.nodes > scenario.MaxNodes):
-		return fmt.Errorf("--nodes: must be from 1 to %d, is %d", scenario.MaxNodes, s.nodes)
-	case s.busyLoops < 0 || s.busyLoops > maxBusyLoops:
-		return fmt.Errorf("--busy-loops: must be from 0 to %d, is %d", maxBusyLoops, s.busyLoops)
-	case s.duration < 0:
-		return fmt.Errorf("--duration: must not be negative, is %v", s.duration)
-	case s.binary != "" && s.fault != "":
+	case nodes && (s.Nodes < 1 || s.Nodes > scenario.MaxNodes):
+		return fmt.Errorf("--nodes: must be from 1 to %d, is %d", scenario.MaxNodes, s.Nodes)
+	case s.BusyLoops < 0 || s.BusyLoops > maxBusyLoops:
+		return fmt.Errorf("--busy-loops: must be from 0 to %d, is %d", maxBusyLoops, s.BusyLoops)
+	case s.Duration < 0:
+		return fmt.Errorf("--duration: must not be negative, is %v", s.Duration)
+	case s.Binary != "" && s.fault != "":
 		return errors.New("--fault: has no effect on a program that is built already (--binary)")
 	}
-	if s.seed == 0 {
-		s.seed = 1 + rand.Uint64N(1e9)
+	if s.Seed == 0 {
+		s.Seed = 1 + rand.Uint64N(1e9)
 	}
 	return nil
 }

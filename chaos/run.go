@@ -82,10 +82,10 @@ func (s *settings) runAll(ctx context.Context, scenarios []*scenario.Scenario, o
 
 // build makes the program under test, unless the caller brought one.
 func (s *settings) build(ctx context.Context, dir string, problems io.Writer) error {
-	if s.binary != "" {
+	if s.Binary != "" {
 		var err error
-		if s.binary, err = filepath.Abs(s.binary); err == nil {
-			_, err = exec.LookPath(s.binary)
+		if s.Binary, err = filepath.Abs(s.Binary); err == nil {
+			_, err = exec.LookPath(s.Binary)
 		}
 		if err != nil {
 			return fmt.Errorf("--binary: %w", err)
@@ -94,13 +94,13 @@ func (s *settings) build(ctx context.Context, dir string, problems io.Writer) er
 	}
 	fmt.Fprintln(problems, "building the program under test")
 	var err error
-	s.binary, err = fault.Build(ctx, dir, s.fault)
+	s.Binary, err = fault.Build(ctx, dir, s.fault)
 	return err
 }
 
 // buildOthers makes the programs that nodes join or begin with, before any load would suffer from it.
 func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*scenario.Scenario, problems io.Writer) error {
-	s.builds = map[string]string{}
+	s.Builds = map[string]string{}
 	for _, sc := range scenarios {
 		for _, name := range scenario.Builds(sc.Steps) {
 			if err := s.buildOther(ctx, dir, name, fault.Build, problems); err != nil {
@@ -127,12 +127,12 @@ func (s *settings) buildService(ctx context.Context, dir, _ string) (string, err
 }
 
 func (s *settings) buildOther(ctx context.Context, dir, name string, build func(ctx context.Context, dir, name string) (string, error), problems io.Writer) error {
-	if s.builds[name] != "" {
+	if s.Builds[name] != "" {
 		return nil
 	}
 	fmt.Fprintln(problems, "building the program of", name)
 	binary, err := build(ctx, dir, name)
-	s.builds[name] = binary
+	s.Builds[name] = binary
 	return err
 }
 
@@ -142,11 +142,10 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 	}
 	bar := newBar(problems, sc.Name)
 	defer bar.close()
-	o, err := play.Play(ctx, sc, play.Options{
-		Binary: s.binary, Builds: s.builds, Dir: dir, Seed: s.seed, Nodes: s.nodes, Duration: s.duration, Progress: bar.show,
-		Flags: s.serve, Stalls: s.stalls, BusyLoops: s.busyLoops,
-	})
-	r := &report.Run{Name: sc.Name, About: sc.About, Seed: s.seed}
+	options := s.Options
+	options.Dir, options.Progress = dir, bar.show
+	o, err := play.Play(ctx, sc, options)
+	r := &report.Run{Name: sc.Name, About: sc.About, Seed: s.Seed}
 	if play.Unable(err) {
 		r.Skipped = err.Error()
 		return r, nil

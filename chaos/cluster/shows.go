@@ -8,19 +8,21 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+
+	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
 
-// Readyz is what the node tells load balancers: status and text.
-func (n *Node) Readyz(ctx context.Context) (string, error) { return n.page(ctx, httpPort, "/readyz") }
-
-// Metrics are the node's metrics, in the text format of Prometheus.
-func (n *Node) Metrics(ctx context.Context) (string, error) {
-	return n.page(ctx, adminPort, "/metrics")
-}
-
-// DefaultTier are the rules of the default tier, as the node has them.
-func (n *Node) DefaultTier(ctx context.Context) (string, error) {
-	return n.page(ctx, adminPort, "/v1/limits/default")
+// Show returns the text that the node has in a view. That of an HTTP response begins with its status.
+func (n *Node) Show(ctx context.Context, in scenario.View) (string, error) {
+	switch in {
+	case scenario.InReady:
+		return n.page(ctx, httpPort, "/readyz")
+	case scenario.InMetrics:
+		return n.page(ctx, adminPort, "/metrics")
+	case scenario.InRules:
+		return n.page(ctx, adminPort, "/v1/limits/default")
+	}
+	return n.Said()
 }
 
 func (n *Node) page(ctx context.Context, port, path string) (text string, err error) {

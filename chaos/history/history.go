@@ -9,7 +9,6 @@ import (
 	"iter"
 	"math"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -26,13 +25,10 @@ const (
 
 // ParseSource reads the "source" of a verdict.
 func ParseSource(text string) (Source, bool) {
-	switch text {
-	case "owner":
-		return Owner, true
-	case "deny_cache":
-		return DenyCache, true
-	case "fallback":
-		return Fallback, true
+	for s := Owner; s <= Fallback; s++ {
+		if s.String() == text {
+			return s, true
+		}
 	}
 	return None, false
 }
@@ -97,8 +93,7 @@ type History struct {
 	events   []Event
 	samples  []Sample
 	requests []Request
-
-	checks, denied, unanswered atomic.Int64
+	totals   Totals
 }
 
 // New begins a history now.
@@ -113,12 +108,10 @@ func (h *History) Began() time.Time { return h.began }
 // Add appends records.
 func (h *History) Add(records ...Record) {
 	h.mu.Lock()
+	defer h.mu.Unlock()
 	for _, r := range records {
 		h.append(r)
-	}
-	h.mu.Unlock()
-	for i := range records {
-		h.count(&records[i])
+		h.totals.Add(&r)
 	}
 }
 
@@ -128,16 +121,6 @@ func (h *History) append(r Record) {
 	}
 	last := &h.chunks[len(h.chunks)-1]
 	*last = append(*last, r)
-}
-
-func (h *History) count(r *Record) {
-	h.checks.Add(1)
-	switch {
-	case !r.ByOwner():
-		h.unanswered.Add(1)
-	case !r.Allowed:
-		h.denied.Add(1)
-	}
 }
 
 // Records lists the checks in the order in which they ended, about. It must not
@@ -157,7 +140,20 @@ func (h *History) Records() iter.Seq[*Record] {
 // Totals are counts so far.
 type Totals struct{ Checks, Denied, Unanswered int64 }
 
+// Add counts a check.
+func (t *Totals) Add(r *Record) {
+	t.Checks++
+	switch {
+	case !r.ByOwner():
+		t.Unanswered++
+	case !r.Allowed:
+		t.Denied++
+	}
+}
+
 // Totals may be asked at any time.
 func (h *History) Totals() Totals {
-	return Totals{h.checks.Load(), h.denied.Load(), h.unanswered.Load()}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.totals
 }

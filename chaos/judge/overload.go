@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -67,7 +68,8 @@ func (o *Overloaded) steady() bool {
 func (o *Overloaded) lines() []Line {
 	tries := append(slices.Clone(o.Earlier), *o)
 	firstPeak := tries[0].PeakBefore
-	recovery := worstRecovery(tries)
+	byRecovery := func(a, b Overloaded) int { return cmp.Compare(undecided(a.Recovery), undecided(b.Recovery)) }
+	recovery := slices.MaxFunc(tries, byRecovery).Recovery // the worst
 
 	lines := []Line{o.peakChange(tries)}
 	lines = append(lines, o.phaseLines()...)
@@ -109,16 +111,6 @@ func (o *Overloaded) phaseLines() (lines []Line) {
 
 func (o *Overloaded) name(format string, args ...any) string {
 	return string(o.Protocol) + ": " + fmt.Sprintf(format, args...)
-}
-
-func worstRecovery(tries []Overloaded) Rates {
-	worst := tries[0].Recovery
-	for _, try := range tries[1:] {
-		if undecided(try.Recovery) > undecided(worst) {
-			worst = try.Recovery
-		}
-	}
-	return worst
 }
 
 // undecided returns the percentage of the sent checks that no owner decided.

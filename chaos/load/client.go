@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,7 +35,7 @@ type Clients struct {
 
 	turn     atomic.Int64
 	homeless atomic.Int64
-	requests requests
+	requests atomic.Pointer[Life] // while it has ended, requests with a hold are cut short
 
 	mu   sync.Mutex
 	rand *rand.Rand
@@ -45,6 +46,7 @@ type Clients struct {
 // New makes clients whose choices follow the seed.
 func New(c *Clients, seed uint64) *Clients {
 	c.rand = rand.New(rand.NewPCG(seed, 1))
+	c.requests.Store(NewLife())
 	return c
 }
 
@@ -63,12 +65,7 @@ func (c *Clients) LastError() string {
 
 // pick chooses one of the endpoints, except those that were tried.
 func (c *Clients) pick(tried map[int]bool) (Endpoint, bool) {
-	var endpoints []Endpoint
-	for _, d := range c.Endpoints() {
-		if !tried[d.Node] {
-			endpoints = append(endpoints, d)
-		}
-	}
+	endpoints := slices.DeleteFunc(slices.Clone(c.Endpoints()), func(e Endpoint) bool { return tried[e.Node] })
 	if len(endpoints) == 0 {
 		return Endpoint{}, false
 	}

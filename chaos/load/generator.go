@@ -37,9 +37,9 @@ func (g *Generator) Set(steady, bursty int) {
 	g.steady.Store(int64(steady))
 	g.bursty.Store(int64(bursty))
 	if steady+bursty == 0 {
-		g.clients.EndRequests()
+		g.clients.endRequests()
 	} else {
-		g.clients.requests.allow()
+		g.clients.allowRequests()
 	}
 }
 
@@ -59,7 +59,7 @@ func (g *Generator) Run(ctx, abandon context.Context) {
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	defer g.running.Wait()
-	defer g.clients.EndRequests()
+	defer g.clients.endRequests()
 	last := time.Now()
 	burst, owed := last, 0.0
 	for {

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// Life is that of a process in which requests run. They end with it, and at that very moment,
+// Life is that of a process in which requests run, or of the load. They end with it, and at that very moment,
 // however late their goroutines hear of it. Safe for concurrent use.
 type Life struct {
 	until atomic.Int64 // on the history's clock

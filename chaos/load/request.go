@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"math"
-	"sync"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/history"
@@ -16,41 +15,15 @@ type grant struct {
 	Settle  func(cost int64) // of one that is allowed
 }
 
-// requests cuts short those that run.
-type requests struct {
-	mu   sync.Mutex
-	stop chan struct{} // closed and nil while none may run
-}
-
-func (r *requests) allow() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.stop == nil {
-		r.stop = make(chan struct{})
+// allowRequests lets requests run their time again after endRequests.
+func (c *Clients) allowRequests() {
+	if c.requests.Load().ended() {
+		c.requests.Store(NewLife())
 	}
 }
 
-func (r *requests) stopped() <-chan struct{} {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.stop != nil {
-		return r.stop
-	}
-	closed := make(chan struct{})
-	close(closed)
-	return closed
-}
-
-// EndRequests has the requests that run end and settle now. It does not wait for that.
-func (c *Clients) EndRequests() {
-	r := &c.requests
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.stop != nil {
-		close(r.stop)
-		r.stop = nil
-	}
-}
+// endRequests has the requests that run end and settle now. It does not wait for that.
+func (c *Clients) endRequests() { c.requests.Load().End(c.History.Now()) }
 
 // Request takes a hold, runs for a while if it is admitted, and settles a cost between nothing
 // and all that it held. One that dies with its process costs nothing.
@@ -67,7 +40,7 @@ func (c *Clients) Request(ctx context.Context, key uint32) {
 		select {
 		case <-time.After(c.duration()):
 			r.Cost = uint32(c.intn(int(c.Keys.Class(key).Reserve) + 1))
-		case <-c.requests.stopped():
+		case <-c.requests.Load().over:
 		case <-life.over:
 		}
 		if r.End = c.History.Now(); life.ended() {

@@ -6,7 +6,9 @@
 package netns
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"os/exec"
 	"path/filepath"
 
@@ -39,6 +41,16 @@ type fabric interface {
 
 // namespace is a network namespace.
 type namespace struct{ holder.Namespace }
+
+// dial connects from within the namespace: a client beside the node, which no
+// cut reaches. A socket belongs to the namespace of the thread that made it.
+func (h namespace) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
+	err = h.inside(func() error {
+		conn, err = new(net.Dialer).DialContext(ctx, network, address)
+		return err
+	})
+	return conn, err
+}
 
 // New makes a network of a kind that has namespaces. group ends the processes that
 // hold them; dir is for their log; seed chooses the delays of a switch.

@@ -3,10 +3,12 @@ package play
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringlimit/ringlimit/chaos/cluster"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
@@ -74,9 +76,11 @@ func (st *stage) leaveAndSettle(ctx context.Context, kill bool) error {
 
 // cutOne cuts a node off from all others for a while.
 func (st *stage) cutOne(ctx context.Context) error {
-	running := st.cluster.Running()
+	running := each.Map(st.cluster.Running(), func(n *cluster.Node) int { return n.Number })
 	at := st.rand.IntN(len(running))
-	cut := &scenario.Cut{From: []int{running[at].Number}, To: others(running, at), Both: true, Percent: 100}
+	victim := running[at]
+	others := slices.Delete(running, at, at+1)
+	cut := &scenario.Cut{From: []int{victim}, To: others, Both: true, Percent: 100}
 	if err := st.cut(cut); err != nil {
 		return err
 	}
@@ -87,13 +91,4 @@ func (st *stage) cutOne(ctx context.Context) error {
 		return err
 	}
 	return st.settle(ctx, recovery)
-}
-
-func others(nodes []*cluster.Node, but int) (numbers []int) {
-	for i, n := range nodes {
-		if i != but {
-			numbers = append(numbers, n.Number)
-		}
-	}
-	return numbers
 }

@@ -130,24 +130,12 @@ func (st *stage) await(ctx context.Context, a *scenario.Await) error {
 	}
 	return within(ctx, a.Within, func(ctx context.Context) error {
 		return cluster.AwaitEach(ctx, nodes, func(n *cluster.Node) error {
-			if text, err := view(ctx, n, a.In); err != nil || !strings.Contains(text, a.Text) {
+			if text, err := n.Show(ctx, a.In); err != nil || !strings.Contains(text, a.Text) {
 				return fmt.Errorf("%s does not show %q in %s, but %.300q (%v)", n.Name, a.Text, a.In, text, err)
 			}
 			return nil
 		})
 	})
-}
-
-func view(ctx context.Context, n *cluster.Node, in scenario.View) (string, error) {
-	switch in {
-	case scenario.InReady:
-		return n.Readyz(ctx)
-	case scenario.InMetrics:
-		return n.Metrics(ctx)
-	case scenario.InRules:
-		return n.DefaultTier(ctx)
-	}
-	return n.Said()
 }
 
 // begin tells nodes to serve with those that are there. One that does not breaks a promise.

@@ -78,8 +78,8 @@ func seconds(ns int64) float64 { return float64(ns/1e6) / 1e3 }
 
 // point is one point of the time line while it is summed up.
 type point struct {
-	checks, denied, unanswered float64
-	took                       *hdrhistogram.Histogram
+	totals history.Totals
+	took   *hdrhistogram.Histogram
 }
 
 func (s *Series) checks(h *history.History, end int64) {
@@ -92,9 +92,9 @@ func (s *Series) checks(h *history.History, end int64) {
 	for i := range points {
 		p := &points[i]
 		s.At = append(s.At, seconds(int64(i)*step))
-		s.Checks = append(s.Checks, p.checks/each)
-		s.Denied = append(s.Denied, p.denied/each)
-		s.Unanswered = append(s.Unanswered, p.unanswered/each)
+		s.Checks = append(s.Checks, float64(p.totals.Checks)/each)
+		s.Denied = append(s.Denied, float64(p.totals.Denied)/each)
+		s.Unanswered = append(s.Unanswered, float64(p.totals.Unanswered)/each)
 		s.P50 = append(s.P50, p.quantile(50))
 		s.P99 = append(s.P99, p.quantile(99))
 	}
@@ -104,13 +104,7 @@ func (s *Series) checks(h *history.History, end int64) {
 const longest = int64(2 * time.Minute)
 
 func (p *point) add(r *history.Record) {
-	p.checks++
-	switch {
-	case !r.ByOwner():
-		p.unanswered++
-	case !r.Allowed:
-		p.denied++
-	}
+	p.totals.Add(r)
 	if r.Batched {
 		return
 	}

@@ -53,13 +53,8 @@ type plug struct {
 // New makes a switch without machines. The seed chooses the delays.
 func New(seed uint64) *Switch {
 	s := &Switch{over: make(chan struct{})}
-	s.fabric = newFabric(seed, depth, func(port int) { s.plugs[port].rouse() })
+	s.fabric = newFabric(seed, depth, func(port int) { timing.Signal(s.plugs[port].wake) })
 	return s
-}
-
-// rouse has the writer look again.
-func (p *plug) rouse() {
-	timing.Signal(p.wake)
 }
 
 // Plug connects a machine and returns the number of its port, from 0 on. The

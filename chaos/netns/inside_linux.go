@@ -1,23 +1,11 @@
 package netns
 
 import (
-	"context"
-	"net"
 	"os"
 	"runtime"
 
 	"golang.org/x/sys/unix"
 )
-
-// dial connects from within the namespace: a client beside the node, which no
-// cut reaches. A socket belongs to the namespace of the thread that made it.
-func (h namespace) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
-	err = h.inside(func() error {
-		conn, err = new(net.Dialer).DialContext(ctx, network, address)
-		return err
-	})
-	return conn, err
-}
 
 // inside runs f on a thread that is in the namespace.
 func (h namespace) inside(f func() error) error {
