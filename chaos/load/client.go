@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,12 +30,12 @@ type Clients struct {
 	// Audited makes the clients use the costs and further rules of each class, and record a [history.Request] for each check.
 	Audited bool
 
-	Shortest, Longest time.Duration    // that a request with a hold runs
-	Programs          func() []Program // which take the holds; nil, or none: the endpoints do
+	Shortest, Longest time.Duration     // that a request with a hold runs
+	Programs          func() []*Program // which take the holds; none: the endpoints do
 
 	turn     atomic.Int64
 	homeless atomic.Int64
-	requests requests
+	requests atomic.Pointer[Life] // while it has ended, requests with a hold are cut short
 
 	mu   sync.Mutex
 	rand *rand.Rand
@@ -45,6 +46,7 @@ type Clients struct {
 // New makes clients whose choices follow the seed.
 func New(c *Clients, seed uint64) *Clients {
 	c.rand = rand.New(rand.NewPCG(seed, 1))
+	c.requests.Store(NewLife())
 	return c
 }
 
@@ -63,12 +65,7 @@ func (c *Clients) LastError() string {
 
 // pick chooses one of the endpoints, except those that were tried.
 func (c *Clients) pick(tried map[int]bool) (Endpoint, bool) {
-	var endpoints []Endpoint
-	for _, d := range c.Endpoints() {
-		if !tried[d.Node] {
-			endpoints = append(endpoints, d)
-		}
-	}
+	endpoints := slices.DeleteFunc(slices.Clone(c.Endpoints()), func(e Endpoint) bool { return tried[e.Node] })
 	if len(endpoints) == 0 {
 		return Endpoint{}, false
 	}
@@ -128,18 +125,23 @@ func (c *Clients) Check(ctx context.Context, key uint32) {
 		c.auditedCheck(ctx, key)
 		return
 	}
-	var got answer
+	if _, r, ok := c.check(ctx, key, c.ask(key)); ok {
+		c.History.Add(r)
+	}
+}
+
+// check sends one check, and returns its answer and its record. ok is false if no node was ready, or if ctx has ended.
+func (c *Clients) check(ctx context.Context, key uint32, question ask) (got answer, r history.Record, ok bool) {
 	began := c.History.Now()
-	node, fault, ok := c.call(ctx, func(ctx context.Context, d *Endpoint) (err error) {
-		got, err = d.check(ctx, c.ask(key))
+	node, fault, ok := c.call(ctx, func(ctx context.Context, e *Endpoint) (err error) {
+		got, err = e.check(ctx, question)
 		return err
 	})
 	if !ok {
 		c.homeless.Add(1)
 	}
-	if ok && ctx.Err() == nil {
-		c.History.Add(record(key, node, fault, &got, began, c.History.Now()))
-	}
+	r = record(key, node, fault, &got, began, c.History.Now())
+	return got, r, ok && ctx.Err() == nil
 }
 
 // batch asks for keys in one call, and returns the answers, or nil.
