@@ -10,35 +10,10 @@ import (
 	"path/filepath"
 
 	"github.com/ringlimit/ringlimit/chaos/fault"
-	"github.com/ringlimit/ringlimit/chaos/judge"
 	"github.com/ringlimit/ringlimit/chaos/play"
 	"github.com/ringlimit/ringlimit/chaos/report"
 	"github.com/ringlimit/ringlimit/chaos/scenario"
 )
-
-// result is what became of one scenario, as --json tells it.
-type result struct {
-	Scenario string       `json:"scenario"`
-	Seed     uint64       `json:"seed"`
-	Held     bool         `json:"held"`
-	Seconds  float64      `json:"seconds"`
-	Stuck    string       `json:"stuck,omitempty"`
-	Skipped  string       `json:"skipped,omitempty"` // why it was not run
-	Logs     string       `json:"logs,omitempty"`    // folder, if it was kept
-	Bounds   []judge.Line `json:"bounds"`
-
-	Inconclusive bool `json:"inconclusive,omitempty"` // neither held nor broken
-
-	series *report.Series
-}
-
-// page is the result as the report shows it.
-func (r *result) page(sc *scenario.Scenario) report.Run {
-	return report.Run{
-		Name: r.Scenario, About: sc.About, Seed: r.Seed, Seconds: r.Seconds, Held: r.Held,
-		Stuck: r.Stuck, Skipped: r.Skipped, Lines: r.Bounds, Series: r.series, Inconclusive: r.Inconclusive,
-	}
-}
 
 // draw writes the report, if one was asked for.
 func (s *settings) draw(runs []report.Run) error {
@@ -93,7 +68,7 @@ func (s *settings) runAll(ctx context.Context, scenarios []*scenario.Scenario, o
 		}
 		kept = kept || r.Logs != ""
 		sums.add(r)
-		runs = append(runs, r.page(sc))
+		runs = append(runs, *r)
 		if err := s.show(out, r); err != nil {
 			return err
 		}
@@ -107,10 +82,10 @@ func (s *settings) runAll(ctx context.Context, scenarios []*scenario.Scenario, o
 
 // build makes the program under test, unless the caller brought one.
 func (s *settings) build(ctx context.Context, dir string, problems io.Writer) error {
-	if s.binary != "" {
+	if s.Binary != "" {
 		var err error
-		if s.binary, err = filepath.Abs(s.binary); err == nil {
-			_, err = exec.LookPath(s.binary)
+		if s.Binary, err = filepath.Abs(s.Binary); err == nil {
+			_, err = exec.LookPath(s.Binary)
 		}
 		if err != nil {
 			return fmt.Errorf("--binary: %w", err)
@@ -119,13 +94,13 @@ func (s *settings) build(ctx context.Context, dir string, problems io.Writer) er
 	}
 	fmt.Fprintln(problems, "building the program under test")
 	var err error
-	s.binary, err = fault.Build(ctx, dir, s.fault)
+	s.Binary, err = fault.Build(ctx, dir, s.fault)
 	return err
 }
 
 // buildOthers makes the programs that nodes join or begin with, before any load would suffer from it.
 func (s *settings) buildOthers(ctx context.Context, dir string, scenarios []*scenario.Scenario, problems io.Writer) error {
-	s.builds = map[string]string{}
+	s.Builds = map[string]string{}
 	for _, sc := range scenarios {
 		for _, name := range scenario.Builds(sc.Steps) {
 			if err := s.buildOther(ctx, dir, name, fault.Build, problems); err != nil {
@@ -152,35 +127,36 @@ func (s *settings) buildService(ctx context.Context, dir, _ string) (string, err
 }
 
 func (s *settings) buildOther(ctx context.Context, dir, name string, build func(ctx context.Context, dir, name string) (string, error), problems io.Writer) error {
-	if s.builds[name] != "" {
+	if s.Builds[name] != "" {
 		return nil
 	}
 	fmt.Fprintln(problems, "building the program of", name)
 	binary, err := build(ctx, dir, name)
-	s.builds[name] = binary
+	s.Builds[name] = binary
 	return err
 }
 
-func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string, problems io.Writer) (*result, error) {
+func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string, problems io.Writer) (*report.Run, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
 	bar := newBar(problems, sc.Name)
 	defer bar.close()
-	o, err := play.Play(ctx, sc, play.Options{
-		Binary: s.binary, Builds: s.builds, Dir: dir, Seed: s.seed, Nodes: s.nodes, Duration: s.duration, Progress: bar.show,
-		Flags: s.serve, Stalls: s.stalls, BusyLoops: s.busyLoops,
-	})
+	options := s.Options
+	options.Dir, options.Progress = dir, bar.show
+	o, err := play.Play(ctx, sc, options)
+	r := &report.Run{Name: sc.Name, About: sc.About, Seed: s.Seed}
 	if play.Unable(err) {
-		return &result{Scenario: sc.Name, Seed: s.seed, Skipped: err.Error()}, nil
+		r.Skipped = err.Error()
+		return r, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	r := &result{Scenario: sc.Name, Seed: s.seed, Held: o.Held(), Seconds: o.Took.Seconds(), Stuck: o.Stuck, Bounds: o.Lines}
-	r.Inconclusive = o.Inconclusive()
+	r.Held, r.Inconclusive = o.Held(), o.Inconclusive()
+	r.Seconds, r.Stuck, r.Lines = o.Took.Seconds(), o.Stuck, o.Lines
 	if s.report != "" {
-		r.series = report.NewSeries(o.History)
+		r.Series = report.NewSeries(o.History)
 	}
 	if s.keep || !r.Held {
 		r.Logs = dir
@@ -192,7 +168,7 @@ func (s *settings) runOne(ctx context.Context, sc *scenario.Scenario, dir string
 // summary is the last line.
 type summary struct{ held, broken, inconclusive, skipped int }
 
-func (s *summary) add(r *result) {
+func (s *summary) add(r *report.Run) {
 	switch {
 	case r.Skipped != "":
 		s.skipped++
