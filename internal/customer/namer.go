@@ -1,5 +1,3 @@
-// Package customer knows the names by which limits, bans and raises find a customer: its key, the hidden and hashed
-// names of that key, and its IP address.
 package customer
 
 import (
@@ -75,6 +73,14 @@ func NewNamer(names Names, key [16]byte) *Namer {
 
 func newHashKey(key [16]byte) *HashKey {
 	return &HashKey{key, sync.Pool{New: func() any { return &mac{Hash: hmac.New(sha256.New, key[:])} }}}
+}
+
+// Names returns the setting with which clients are counted. For a nil Namer, that is PlainNames.
+func (n *Namer) Names() Names {
+	if n == nil {
+		return PlainNames
+	}
+	return n.names
 }
 
 // SetKey replaces the key and reports whether it changed. If it changed, Sets must be rebuilt, because

@@ -3,9 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
-	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
@@ -66,11 +64,7 @@ func (e *Engine) explain(set *rules.Set, req *limit.Request) ([]byte, error) {
 		explained.Limit = new(*req.Limit)
 		requests.FitLimit(explained.Limit)
 	}
-	explanation, err := explain.At(set, &explained, e.now())
-	if err != nil {
-		return nil, err
-	}
-	return json.Marshal(explanation.Rules)
+	return e.cfg.Explain(set, &explained, e.now())
 }
 
 // Inspect is a peek that metrics do not count. It also returns the name of the counter whose limit
@@ -83,7 +77,8 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 	}
 	s := e.begin(&req, algorithm.Peek)
 	defer e.release(s)
-	if err := e.rules().Match(&req, &s.matches); err != nil {
+	set := e.rules()
+	if err := set.Match(&req, &s.matches); err != nil {
 		return v, nil, err
 	}
 	readableKey := req.Key
@@ -91,7 +86,7 @@ func (e *Engine) Inspect(ctx context.Context, req limit.Request) (v limit.Verdic
 		readableKey = ""
 	}
 	s.matches.Spell(readableKey, counter.Hidden)
-	if e.askLists(e.rules(), &req, &s.terms, &s.matches, &s.verdict[0]) {
+	if e.askLists(set, &req, &s.terms, &s.matches, &s.verdict[0]) {
 		return s.verdict[0], nil, nil
 	}
 	if err := e.ask(ctx, s); err != nil {

@@ -7,9 +7,10 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -28,6 +29,7 @@ func (e *Engine) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 	keytext.FitRequest(&req)
 	s := e.begin(&req, modeOf(&req))
 	defer e.release(s)
+	set.Identify(&req, &s.matches.Customer)
 	listed = e.decideListed(set, &req, s, &v)
 	return v, listed
 }
@@ -53,19 +55,19 @@ func (b *batch) askLists(req *limit.Request) bool {
 	return b.engine.askLists(b.set, req, &terms, &b.matches, &b.verdict)
 }
 
-// askLists reports whether the request is blocked or exempt, and if so writes its verdict to v.
+// askLists reports whether the request is blocked or exempt, and if so writes its verdict to v. m has its Customer.
 //
 // A block does not stop a refund or a resumed hold. Both belong to a request that was allowed earlier.
-func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *rules.Matches, v *limit.Verdict) bool {
+func (e *Engine) askLists(set *rules.Set, req *limit.Request, terms *Terms, m *match.Matches, v *limit.Verdict) bool {
 	now := e.now()
 	if !terms.obeysBlocks() {
-		exempt := set.Lists().IsExempt(req, now, m.Buffers())
+		exempt := set.Lists().IsExempt(req, now, m)
 		if exempt {
 			*v = limit.Verdict{Allowed: true}
 		}
 		return exempt
 	}
-	listing := set.Lists().Match(req, now, m.Buffers())
+	listing := set.Lists().Match(req, now, m)
 	if listing.Kind == "" {
 		return false
 	}
@@ -94,9 +96,9 @@ func (e *Engine) recordBlocked(req *limit.Request, entry *rules.ListEntry, v *li
 			return e.cfg.Privacy.ListedClient(client.Name)
 		}
 		if client.Kind == status.KeySubject {
-			return usage.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
+			return privacy.Clip(text), e.cfg.Privacy.ListedKey(client.Name, text)
 		}
-		return usage.Clip(text), client
+		return privacy.Clip(text), client
 	})
 }
 

@@ -8,7 +8,9 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -23,7 +25,7 @@ type quotaNotice struct {
 	tier, rule string // empty if they are not known
 	account    string
 	// names has the limit's counters, if checks charge it under former names too.
-	names []rules.Winner
+	names []match.Winner
 }
 
 // noticeOf returns false for a counter that is no customer's quota, such as a dry run, a block, a per-IP backstop or
@@ -66,7 +68,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 	}
 	at := l.placer.place(&c, n.Rule)
 	n.account = at.account
-	n.names = slices.DeleteFunc(at.names, func(w rules.Winner) bool { return l.view.isSecondName(w.Counter) })
+	n.names = slices.DeleteFunc(at.names, func(w match.Winner) bool { return l.view.isSecondName(w.Counter) })
 	if !n.name.IsShared() && len(n.names) < 2 {
 		return
 	}
@@ -102,7 +104,7 @@ func (l *quotaLog) addPlan(n *quotaNotice) {
 // isOutrun reports whether the limit has a fuller counter under another name. The fullest counter decides, so only its
 // events are true. Among equals, the first has the events.
 func (v *View) isOutrun(ctx context.Context, n *quotaNotice) bool {
-	own := slices.IndexFunc(n.names, func(w rules.Winner) bool { return w.Counter.Same(n.Counter) })
+	own := slices.IndexFunc(n.names, func(w match.Winner) bool { return w.Counter.Same(n.Counter) })
 	if own < 0 || len(n.names) < 2 {
 		return false
 	}
@@ -141,7 +143,7 @@ func (v *View) aliasesOf(ctx context.Context, notices []quotaNotice) search.Alia
 }
 
 // fields returns the fields of the notice's line in the log.
-func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) (fields []any) {
+func (n *quotaNotice) fields(policy *privacy.Policy, aliases search.AliasesByCounter) (fields []any) {
 	add := func(field, value string) {
 		if value != "" {
 			fields = append(fields, field, value)
@@ -156,7 +158,7 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 	counted := n.name.Values()
 	client := cmp.Or(alias.Client, n.keyedHash, counted.Client)
 	if client != "" {
-		shown, _ := privacy.ListedClient(client)
+		shown, _ := policy.ListedClient(client)
 		add(counter.ByClient, shown)
 	}
 	add(counter.ByAccount, cmp.Or(counted.Account, n.account))
@@ -165,7 +167,7 @@ func (n *quotaNotice) fields(privacy *Privacy, aliases search.AliasesByCounter) 
 		value, isOther := counted.Others[label]
 		switch {
 		case !isOther:
-		case label == counter.ByRoute && !privacy.LogClients: // a path may contain a token
+		case label == counter.ByRoute && !policy.LogClients: // a path may contain a token
 			add("hidden", counter.ByRoute)
 		case keyname.IsCredentialHeader(strings.TrimPrefix(label, counter.ByAttribute)):
 			add(strings.ReplaceAll(label, " ", "_"), counter.HideKey(value))

@@ -6,9 +6,10 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -32,7 +33,7 @@ func (v *View) selectedCustomer(set *rules.Set, filter *status.CounterFilter) *s
 	}
 	keytext.FitRequest(&req)
 	c := new(selectedCustomer)
-	if addr, ok := (clientname.Reader{IPv6Prefix: set.IPv6Prefix()}).Address(&req); ok {
+	if addr, ok := (customer.Reader{IPv6Prefix: set.IPv6Prefix()}).Address(&req); ok {
 		req.IP = addr
 		c.address = addr.String()
 	}
@@ -84,7 +85,7 @@ func needsEvidence(set *rules.Set, filter *status.CounterFilter) bool {
 
 // accountsForRule reports whether a counter shows that the filter's rule exists.
 func accountsForRule(filter *status.CounterFilter, entry *owner.Entry) bool {
-	c, ok := rules.ParseCounter(entry.Name)
+	c, ok := match.ParseCounter(entry.Name)
 	return ok && c.Name == filter.Rule && (filter.Tier == "" || filter.Tier == limit.CallerTier && c.Tier == limit.CallerTier)
 }
 

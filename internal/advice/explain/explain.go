@@ -2,6 +2,7 @@
 package explain
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -52,7 +53,7 @@ func Request[S Rules[S]](set S, req *limit.Request) (Explanation, error) {
 			}
 		}
 	}
-	if req.Limit == nil && customer.HasUnverifiedKey(req) {
+	if req.Limit == nil && req.UnverifiedIP && customer.IsAnonymous(req) {
 		return addUnverifiedEntry(set, req, x)
 	}
 	return x, nil
@@ -74,6 +75,15 @@ func At[S Rules[S]](set S, req *limit.Request, now time.Time) (Explanation, erro
 	return x, nil
 }
 
+// JSON returns the Rules of [At] as JSON.
+func JSON[S Rules[S]](set S, req *limit.Request, now time.Time) ([]byte, error) {
+	x, err := At(set, req, now)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(x.Rules)
+}
+
 func considerListing(l *lists.Listing) Consideration {
 	outcome := "applies: no limit"
 	if l.Kind == schema.BlockedEntity {
@@ -89,7 +99,8 @@ func considerListing(l *lists.Listing) Consideration {
 
 // addUnverifiedEntry adds to x the rules that a check gets from the entry of its unverified address.
 func addUnverifiedEntry[S Rules[S]](set S, req *limit.Request, x Explanation) (Explanation, error) {
-	verified := customer.AsVerified(req)
+	verified := *req
+	verified.UnverifiedIP = false
 	withEntry, err := Request(set, &verified)
 	if err != nil || withEntry.Client == "" {
 		return x, err

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"pgregory.net/rapid"
+
+	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
 type name = schema.EntityName
