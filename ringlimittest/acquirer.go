@@ -19,7 +19,7 @@ func (a acquirer) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, erro
 	defer a.wakeOthers()
 	for {
 		freed := l.nextFreed()
-		attempt, err := l.engine.NewAttempt(&w, l.Now().UnixNano())
+		attempt, err := l.waiters.NewAttempt(&w, l.Now().UnixNano())
 		if err != nil {
 			return wait.Answer{}, err
 		}
@@ -65,5 +65,5 @@ func needsSlot(v *limit.Verdict) bool {
 }
 
 func (a acquirer) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
-	return a.limiter.engine.Pause(ctx, checks, d)
+	return a.limiter.waiters.Pause(ctx, checks, d)
 }

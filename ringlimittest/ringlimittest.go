@@ -9,6 +9,7 @@ package ringlimittest
 
 import (
 	"context"
+	"math/rand/v2"
 	"net/http"
 	"sync"
 	"time"
@@ -21,6 +22,7 @@ import (
 	internal "github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/wait/waiters"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/rules"
@@ -32,6 +34,7 @@ import (
 type Limiter struct {
 	hidden
 	engine  *engine.Engine
+	waiters *waiters.Service
 	view    *usage.View
 	holds   *hold.Registry
 	waiting wait.Loop
@@ -74,6 +77,7 @@ func New(set *rules.Set) *Limiter {
 		Explain:  explain.JSON[*internal.Set],
 		Now:      func() int64 { return l.Now().UnixNano() },
 	})
+	l.waiters = waiters.New(l.engine, new(waiters.OpenRequests), rand.Uint64)
 	view := usage.Config{ViewConfig: l.engine.ViewConfig()}
 	view.Search = counters{l}.search
 	l.view = usage.New(view)

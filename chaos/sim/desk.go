@@ -9,19 +9,20 @@ import (
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/wait/waiters"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/ring"
 )
 
-// A desk gives the real engine.Attempt a clock and a network, for one process. It does what Engine.Acquire and the
+// A desk gives the real waiters.Attempt a clock and a network, for one process. It does what Service.Acquire and the
 // router do. Each request is a coroutine, which runs only within an event of the world.
 type desk struct {
 	engine.Counters // only DecideAll is used
 
 	n       *node
 	holder  *holder
-	engine  *engine.Engine
+	waiters *waiters.Service
 	ring    *ring.Ring
 	stays   []*stay // the requests that have no answer yet
 	current *stay
@@ -50,9 +51,8 @@ func (n *node) startDesk() *desk {
 		return nil
 	}
 	d := &desk{n: n, holder: n.holder}
-	d.engine = engine.New(engine.Config{
-		Rules: new(noRules), Counters: d, Holds: n.holder.registry, Now: n.clock, WaiterID: n.w.rand.Uint64,
-	})
+	e := engine.New(engine.Config{Rules: new(noRules), Counters: d, Holds: n.holder.registry, Now: n.clock})
+	d.waiters = waiters.New(e, new(waiters.OpenRequests), n.w.rand.Uint64)
 	n.w.waiting.desks = append(n.w.waiting.desks, d)
 	return d
 }
@@ -101,7 +101,7 @@ func (d *desk) await(most int64, start func(done func())) error {
 }
 
 func (d *desk) decide(v *stay, request *wait.Waiter) (wait.Answer, error) {
-	attempt, err := d.engine.NewAttempt(request, d.n.clock())
+	attempt, err := d.waiters.NewAttempt(request, d.n.clock())
 	if err != nil {
 		return wait.Answer{}, err
 	}

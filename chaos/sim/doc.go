@@ -24,7 +24,7 @@
 //	holdfault  crashes and cuts that are made for holds
 //	holding    what must be true of holds
 //
-// With Config.Waiters the real engine.Attempt runs on top of them:
+// With Config.Waiters the real waiters.Attempt runs on top of them:
 //
 //	waiter   clients that wait for groups of limits, and what must be true of them
 //	desk     how a process answers their requests

@@ -24,13 +24,14 @@ func (e *Engine) CheckWith(ctx context.Context, set *rules.Set, req *limit.Reque
 	if req.Holds != nil {
 		return e.checkAndHold(ctx, set, req, v)
 	}
-	s := e.begin(req, modeOf(req))
+	s := e.begin(req, ModeOf(req))
 	err := e.decide(ctx, set, req, s, v)
 	e.release(s)
 	return err
 }
 
-func modeOf(req *limit.Request) algorithm.Mode {
+// ModeOf returns the mode of a check's calls.
+func ModeOf(req *limit.Request) algorithm.Mode {
 	if req.Peek {
 		return algorithm.Peek
 	}

@@ -102,7 +102,7 @@ func (b *batch) add(i int) {
 	case err != nil:
 		b.reply(i, nil, err)
 	case b.set.HasLists() && b.askLists(req):
-		if !isBookkeeping(req, modeOf(req)) {
+		if !isBookkeeping(req, ModeOf(req)) {
 			b.engine.cfg.Metrics.Decided(&b.verdict, b.stripe)
 		}
 		b.reply(i, &b.verdict, nil)
@@ -126,7 +126,7 @@ func mayHold(req *limit.Request, rule *algorithm.Rule) bool {
 
 // mayBeLate reports whether a check has to look at the rule's queue before it takes a turn.
 func mayBeLate(req *limit.Request, rule *algorithm.Rule) bool {
-	return req.MaxDelay != 0 && delaysRequests(rule)
+	return req.MaxDelay != 0 && DelaysRequests(rule)
 }
 
 func (b *batch) addCall(i int, w *match.Winner) {
@@ -134,7 +134,7 @@ func (b *batch) addCall(i int, w *match.Winner) {
 	b.indexes = append(b.indexes, i)
 	b.calls = append(b.calls, owner.Call{})
 	call := &b.calls[len(b.calls)-1]
-	terms := Terms{Mode: modeOf(req), Cost: requests.Units(req)}
+	terms := Terms{Mode: ModeOf(req), Cost: requests.Units(req)}
 	terms.fill(&call.Charge, w)
 	b.engine.useRegionPart(call)
 
@@ -186,7 +186,7 @@ func (b *batch) decided(k int, v *limit.Verdict, err error) {
 		b.engine.observeStore(req, []match.Winner{{Counter: b.calls[k].Counter}}, v, s)
 		b.engine.release(s)
 	} else if err == nil {
-		showWholeLimit(v)
+		ShowWholeLimit(v)
 		b.engine.cfg.Metrics.Decided(v, b.stripe)
 		b.hop.add(v)
 		b.engine.record(b.calls[k].Counter, isCredential(req), b.calls[k].Mode, v)

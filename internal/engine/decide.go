@@ -177,7 +177,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	if err != nil {
 		return err
 	}
-	showWholeLimit(v)
+	ShowWholeLimit(v)
 	s.hop.add(v)
 	if !s.isStore {
 		e.record(w.Counter, s.isSecret, s.terms.Mode, v)
@@ -202,7 +202,7 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 	}
 	denyLateTurns(limits, s.late)
 	for i := range limits {
-		showWholeLimit(&limits[i])
+		ShowWholeLimit(&limits[i])
 	}
 	for i := range winners {
 		w, v := &winners[i], &limits[i]
@@ -254,8 +254,8 @@ func (e *Engine) useRegionPart(call *owner.Call) {
 	}
 }
 
-// showWholeLimit undoes useRegionPart in a verdict, so that clients see the rule as it was written.
-func showWholeLimit(v *limit.Verdict) {
+// ShowWholeLimit undoes useRegionPart in a verdict, so that clients see the rule as it was written.
+func ShowWholeLimit(v *limit.Verdict) {
 	if v.Rule.Scope == limit.ScopeGlobal {
 		v.Rule = algorithm.RuleOf(v.Rule).Whole().Public()
 		v.Limit = algorithm.RuleOf(v.Rule).Capacity()

@@ -12,7 +12,6 @@ package engine
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -85,11 +84,6 @@ type Config struct {
 	// Explain returns the JSON list of the rules that could apply to a request. Only CheckExplained and ExplainJSON need it.
 	Explain func(set *rules.Set, req *limit.Request, now time.Time) ([]byte, error)
 
-	// Open keeps the open requests of waiters. Other nodes' wake-ups must reach it. It may be nil if there are no other nodes.
-	Open *OpenRequests
-	// WaiterID returns the id of a new waiter. The default is a random number.
-	WaiterID func() uint64
-
 	// NoCallerLimits refuses requests that have their own limit.
 	NoCallerLimits bool
 
@@ -114,8 +108,6 @@ type Engine struct {
 	batches sync.Pool             // of *batch
 
 	sawCredential atomic.Bool
-
-	pauseRule *algorithm.Rule
 }
 
 // New returns an Engine.
@@ -129,13 +121,7 @@ func New(cfg Config) *Engine {
 	if cfg.HidesKey == nil {
 		cfg.HidesKey = func([]byte) bool { return false }
 	}
-	if cfg.Open == nil {
-		cfg.Open = new(OpenRequests)
-	}
-	if cfg.WaiterID == nil {
-		cfg.WaiterID = rand.Uint64
-	}
-	e := &Engine{cfg: cfg, pauseRule: newPauseRule()}
+	e := &Engine{cfg: cfg}
 	e.callers = newCallerLimits(&e.cfg)
 	e.scratch.New = func() any { return &scratch{matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }
 	e.batches.New = func() any { return &batch{engine: e, matches: e.newCheckMatches(), stripe: cfg.Metrics.Stripe()} }

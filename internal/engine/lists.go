@@ -27,7 +27,7 @@ func (e *Engine) CheckLists(req limit.Request) (v limit.Verdict, listed bool) {
 		return v, false
 	}
 	keytext.FitRequest(&req)
-	s := e.begin(&req, modeOf(&req))
+	s := e.begin(&req, ModeOf(&req))
 	defer e.release(s)
 	set.Identify(&req, &s.matches.Customer)
 	listed = e.decideListed(set, &req, s, &v)
@@ -48,7 +48,7 @@ func (e *Engine) decideListed(set *rules.Set, req *limit.Request, s *scratch, v 
 
 // askLists is [Engine.askLists] for a request of a batch. It writes the verdict to b.verdict.
 func (b *batch) askLists(req *limit.Request) bool {
-	terms := Terms{Mode: modeOf(req)}
+	terms := Terms{Mode: ModeOf(req)}
 	if req.Holds != nil {
 		terms.Reservation = req
 	}

@@ -92,7 +92,7 @@ func (e *Engine) recallCharge(s *scratch, charge algorithm.Charge, stale bool) (
 	if !e.cfg.Recall(call, stale, v) {
 		return limit.Verdict{}, false
 	}
-	showWholeLimit(v)
+	ShowWholeLimit(v)
 	return *v, true
 }
 

@@ -29,7 +29,7 @@ func (e *Engine) checkAndHold(ctx context.Context, set *rules.Set, req *limit.Re
 }
 
 func (e *Engine) reserve(ctx context.Context, set *rules.Set, req *limit.Request, v *limit.Verdict) (*limit.Hold, error) {
-	s := e.begin(req, modeOf(req))
+	s := e.begin(req, ModeOf(req))
 	defer e.release(s)
 	s.reservation = limit.Request{Cost: req.Cost, Estimate: req.Estimate, AsRuled: req.AsRuled, Resume: req.Resume}
 	if req.Preflight && req.Cost == 0 {

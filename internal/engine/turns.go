@@ -20,8 +20,8 @@ type lateTurn struct {
 	denial limit.Verdict
 }
 
-// delaysRequests reports whether a rule can make an allowed request wait.
-func delaysRequests(rule *algorithm.Rule) bool {
+// DelaysRequests reports whether a rule can make an allowed request wait.
+func DelaysRequests(rule *algorithm.Rule) bool {
 	return rule.Algorithm == limit.LeakyBucket && !rule.Police && !rule.Shadow
 }
 
@@ -29,7 +29,7 @@ func delaysRequests(rule *algorithm.Rule) bool {
 func (e *Engine) askInTime(ctx context.Context, s *scratch, maxDelay time.Duration) error {
 	for i := range s.matches.Winners {
 		w := &s.matches.Winners[i]
-		if !delaysRequests(w.Rule) || w.Missing != "" {
+		if !DelaysRequests(w.Rule) || w.Missing != "" {
 			continue
 		}
 		queue, err := e.peek(ctx, s.terms, w)
@@ -37,7 +37,7 @@ func (e *Engine) askInTime(ctx context.Context, s *scratch, maxDelay time.Durati
 			return err
 		}
 		if queue.Allowed && queue.Delay > maxDelay {
-			s.late = append(s.late, lateTurn{winner: i, denial: lateDenial(&queue, maxDelay)})
+			s.late = append(s.late, lateTurn{winner: i, denial: LateDenial(&queue, maxDelay)})
 		}
 	}
 	s.terms.Refused = len(s.late) > 0
@@ -53,7 +53,8 @@ func (e *Engine) peek(ctx context.Context, terms Terms, w *match.Winner) (v limi
 	return v, err
 }
 
-func lateDenial(queue *limit.Verdict, maxDelay time.Duration) limit.Verdict {
+// LateDenial returns the denial of a request whose turn in the queue comes after maxDelay.
+func LateDenial(queue *limit.Verdict, maxDelay time.Duration) limit.Verdict {
 	return limit.Verdict{
 		Reason:     limit.TurnTooLate,
 		Source:     queue.Source,

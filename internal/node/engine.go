@@ -32,7 +32,6 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		HidesKey:   n.hidesKey,
 		RegionPart: n.regions.Part,
 		Explain:    explain.JSON[*rules.Set],
-		Open:       &n.openRequests,
 		Metrics:    n.metrics,
 		Tracer:     n.cfg.Tracer,
 		Recorder:   n.recorder,

@@ -35,6 +35,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/gather"
 	"github.com/ringlimit/ringlimit/internal/wait"
+	"github.com/ringlimit/ringlimit/internal/wait/waiters"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
 	"github.com/ringlimit/ringlimit/owner/disk"
@@ -45,9 +46,10 @@ import (
 // Node decides for the counters that it owns and forwards the checks of the others. It
 // is safe for concurrent use.
 type Node struct {
-	*engine.Engine // decides requests
-	*usage.View    // reports and resets usage
-	*rulebook.Book // reads and changes rules
+	*engine.Engine   // decides requests
+	*waiters.Service // answers callers that wait
+	*usage.View      // reports and resets usage
+	*rulebook.Book   // reads and changes rules
 
 	handle  Handle
 	cfg     Config
@@ -93,7 +95,7 @@ type Node struct {
 	life    *lifecycle.Lifecycle
 
 	waiting      wait.Loop // the callers of Wait
-	openRequests engine.OpenRequests
+	openRequests waiters.OpenRequests
 }
 
 // Name is the node's id: that of its Config, and something longer when a later process

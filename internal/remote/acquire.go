@@ -61,7 +61,7 @@ func (c *Checker) acquireLocally(ctx context.Context, w wait.Waiter, cause error
 	if local == nil {
 		return wait.Answer{}, client.ErrClosed
 	}
-	return local.engine.Acquire(ctx, w)
+	return local.waiters.Acquire(ctx, w)
 }
 
 // Pause implements [wait.Acquirer]. Only the servers can pause other processes, so it fails during an outage.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/timing"
+	"github.com/ringlimit/ringlimit/internal/wait/waiters"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/membership"
 	"github.com/ringlimit/ringlimit/owner"
@@ -25,6 +27,7 @@ import (
 // local applies on_failure as a node does that reaches no other node, and whose share is the whole limit.
 type local struct {
 	engine  *engine.Engine
+	waiters *waiters.Service
 	decider *fallback.Decider
 	shares  *shares.Table
 	holds   *hold.Registry
@@ -96,6 +99,7 @@ func newLocal(cfg Config) *local {
 		currentRules = func() *rules.Set { return none }
 	}
 	l.engine = engine.New(engine.Config{Rules: rulesFunc(currentRules), Counters: l, Holds: l.holds, Now: clock.Now})
+	l.waiters = waiters.New(l.engine, new(waiters.OpenRequests), rand.Uint64)
 	return l
 }
 

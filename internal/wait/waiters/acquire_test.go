@@ -1,4 +1,4 @@
-package engine
+package waiters
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
@@ -24,10 +25,13 @@ import (
 	"github.com/ringlimit/ringlimit/rules"
 )
 
-// lone is a node that owns all counters, on the clock of a bubble.
+// lone is a node that owns all counters.
 type lone struct {
-	*Engine
-	local
+	*Service
+	*engine.Engine
+	set             *rulestest.Set
+	table           *engine.Table
+	engine.Counters // nil, because the tests need only Decide and DecideAll
 
 	mu       sync.Mutex
 	calls    int
@@ -35,19 +39,26 @@ type lone struct {
 	isDown   bool // on_failure answers all calls
 }
 
-func newLone(t *testing.T) *lone {
+const now = int64(1000 * time.Hour)
+
+func fixedClock() int64  { return now }
+func bubbleClock() int64 { return time.Now().UnixNano() }
+
+func newLone(t *testing.T, clock func() int64, entries ...rules.Entry) *lone {
 	t.Helper()
-	clock := func() int64 { return time.Now().UnixNano() }
-	l := &lone{local: local{set: rulestest.MustNew(), table: NewTable(owner.Config{Partitions: 1, Now: clock})}}
+	l := &lone{set: rulestest.MustNew(entries...), table: engine.NewTable(owner.Config{Partitions: 1, Now: clock})}
 	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 1, Locate: l.table.Locate, Now: clock, Send: func(c owner.Call, _ bool) {
 		_ = l.DecideAll(t.Context(), []owner.Call{c}, make([]limit.Verdict, 1))
-		l.cfg.Holds.Acknowledge(c.Hold.Serial)
+		l.steps.Holds.Acknowledge(c.Hold.Serial)
 	}})
-	l.Engine = New(Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock})
+	l.Engine = engine.New(engine.Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock})
+	l.Service = New(l.Engine, new(OpenRequests), rand.Uint64)
 	return l
 }
 
-func (l *lone) Stripe() int { return 0 }
+func (l *lone) Set() *rulestest.Set          { return l.set }
+func (l *lone) Stripe() int                  { return 0 }
+func (l *lone) RuleLabel(name string) string { return name }
 
 func (l *lone) Decided(*limit.Verdict, int) {
 	l.mu.Lock()
@@ -55,12 +66,19 @@ func (l *lone) Decided(*limit.Verdict, int) {
 	l.verdicts++
 }
 
+func (l *lone) Decide(ctx context.Context, call *owner.Call, v *limit.Verdict) error {
+	verdicts := make([]limit.Verdict, 1)
+	err := l.DecideAll(ctx, []owner.Call{*call}, verdicts)
+	*v = verdicts[0]
+	return err
+}
+
 func (l *lone) DecideAll(_ context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.calls += len(calls)
 	if !l.isDown {
-		return l.table.DecideAll(time.Now().UnixNano(), calls, verdicts)
+		return l.table.DecideAll(l.steps.Now(), calls, verdicts)
 	}
 	for i, c := range calls {
 		verdicts[i] = limit.Verdict{Rule: c.Rule.Public(), Source: limit.SourceFallback, Allowed: c.Rule.OnFailure != limit.FailDeny}
@@ -82,7 +100,7 @@ func (l *lone) ask(t *testing.T, w wait.Waiter) wait.Answer {
 
 func inBubble(t *testing.T, test func(*testing.T, *lone)) {
 	t.Helper()
-	bubble.Test(t, func(t *testing.T) { test(t, newLone(t)) })
+	bubble.Test(t, func(t *testing.T) { test(t, newLone(t, bubbleClock)) })
 }
 
 // checksOf returns a check for each of the names.
@@ -132,7 +150,7 @@ func TestWhatEachLimitOfAGroupTakes(t *testing.T) {
 		{"tokens", -1, false, "cost: is -1"},
 		{"", 0, false, "checks: has 0"},
 	} {
-		e := newEngine()
+		e := newLone(t, fixedClock)
 		checks := checksOf(c.limits)
 		_, err := e.Acquire(t.Context(), wait.Waiter{Checks: checks, Cost: c.cost, Holds: c.holds})
 		var taken []string
@@ -363,7 +381,7 @@ func TestFloodOfWaiters(t *testing.T) {
 }
 
 func flood(t *testing.T, l *lone, room, routeBytes int) {
-	l.cfg.Open.bytes = mostOpenBytes - room
+	l.open.bytes = mostOpenBytes - room
 	l.ask(t, forSlot())
 	answers := make(chan wait.Answer, 2*room/bytesPerRequest)
 	before := liveHeap()
@@ -381,7 +399,7 @@ func flood(t *testing.T, l *lone, room, routeBytes int) {
 		t.Errorf("%d of %d requests are open, and take %d bytes", open, cap(answers), grown)
 	}
 	stopped := time.Now()
-	l.cfg.Open.End()
+	l.open.End()
 	for range cap(answers) {
 		if answer := <-answers; answer.IsFinal || answer.Ticket == "" || time.Since(stopped) > 0 {
 			t.Fatalf("after %v: %+v", time.Since(stopped), answer)
@@ -397,7 +415,7 @@ func liveHeap() int64 {
 }
 
 func TestPlainWaitForAConcurrencyRule(t *testing.T) {
-	e := newEngine(rules.Tier("default", rules.AtOnce("parallel", 1)))
+	e := newLone(t, fixedClock, rules.Tier("default", rules.AtOnce("parallel", 1)))
 	for _, asRuled := range []bool{false, true} {
 		_, err := e.Acquire(t.Context(), wait.Waiter{Checks: []limit.Request{{Key: "k", AsRuled: asRuled}}})
 		if _, isInput := errors.AsType[*limit.InputError](err); isInput == asRuled {
@@ -407,7 +425,7 @@ func TestPlainWaitForAConcurrencyRule(t *testing.T) {
 }
 
 func TestFreeWaiterLearnsWhatRemains(t *testing.T) {
-	e := newEngine()
+	e := newLone(t, fixedClock)
 	_, _ = e.Acquire(t.Context(), wait.Waiter{Checks: checksOf("requests"), Cost: 100})
 	answer, err := e.Acquire(t.Context(), wait.Waiter{Checks: checksOf("requests"), Cost: free.Cost})
 	if v := answer.Verdict; err != nil || !v.Allowed || v.Limit != 100 || v.Remaining != 0 {

@@ -1,4 +1,4 @@
-package engine
+package waiters
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/rules"
@@ -18,16 +19,8 @@ import (
 
 // A group is the limits of a waiter's checks.
 type group struct {
-	members     []member
-	refusal     *refusal // may be nil
-	stripe      int      // for Metrics.Decided
-	isLocalOnly bool     // see [owner.Call]
-}
-
-// A refusal is the denial of a check that is banned, or that lacks a value.
-type refusal struct {
-	verdict limit.Verdict
-	count   func() // in metrics and lists
+	engine.Plan
+	members []member
 }
 
 // A member is one counter of a group.
@@ -45,20 +38,20 @@ type member struct {
 }
 
 // newGroup validates the checks of w, and finds their limits.
-func (e *Engine) newGroup(w *wait.Waiter) (*group, error) {
+func (s *Service) newGroup(w *wait.Waiter) (*group, error) {
 	checks, err := shareCost(w)
 	if err != nil {
 		return nil, err
 	}
 	g := new(group)
-	set := e.rules()
+	set := s.steps.CurrentRules()
 	for i := range checks {
-		if err := e.addCheck(g, set, &checks[i], w.FallsBack); err != nil {
+		if err := s.addCheck(g, set, &checks[i], w.FallsBack); err != nil {
 			return nil, inCheck(err, i, len(checks))
 		}
 	}
 	for i := range g.members {
-		g.members[i].take.LocalOnly = g.isLocalOnly
+		g.members[i].take.LocalOnly = g.IsLocalOnly
 	}
 	return g, nil
 }
@@ -72,46 +65,20 @@ func inCheck(err error, index, checks int) error {
 	return &limit.InputError{Field: fmt.Sprintf("checks[%d].%s", index, input.Field), Problem: input.Problem}
 }
 
-func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBack bool) error {
-	req := &check.Request
-	s := e.begin(req, algorithm.Peek) // so that the lists record nothing yet
-	defer e.release(s)
-	g.stripe = s.stripe
-	g.isLocalOnly = g.isLocalOnly || e.nameUnknown(req)
-	if err := e.match(set, req, &s.matches); err != nil {
+func (s *Service) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBack bool) error {
+	winners, err := s.steps.Match(&g.Plan, set, &check.Request)
+	if err != nil {
 		return err
 	}
-	if set.HasLists() && e.askLists(set, req, &s.terms, &s.matches, &s.verdict[0]) {
-		if !s.verdict[0].Allowed {
-			g.refusal = &refusal{s.verdict[0], func() { e.CheckLists(*req) }}
-		}
-		return nil
-	}
-	for _, winner := range s.matches.Winners {
-		if winner.Missing != "" {
-			e.refuseMissing(g, &winner, modeOf(req))
-			continue
-		}
+	for _, winner := range winners {
 		if check.wouldLoseSlot(winner.Rule) {
 			return errKeepsNoSlot("hold", winner.Rule.Name)
 		}
-		winner.Counter = slices.Clone(winner.Counter)
-		if err := g.add(e.newMember(winner, check, fallsBack)); err != nil {
+		if err := g.add(s.newMember(winner, check, fallsBack)); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (e *Engine) refuseMissing(g *group, w *match.Winner, mode algorithm.Mode) {
-	if w.Rule.Shadow {
-		return
-	}
-	v := missingVerdict(w)
-	g.refusal = &refusal{v, func() {
-		e.recordMissing(w, mode, &v)
-		e.cfg.Metrics.Decided(&v, g.stripe)
-	}}
 }
 
 func (g *group) add(m member) error {
@@ -125,17 +92,16 @@ func (g *group) add(m member) error {
 	return nil
 }
 
-func (e *Engine) newMember(w match.Winner, check *costedCheck, fallsBack bool) member {
+func (s *Service) newMember(w match.Winner, check *costedCheck, fallsBack bool) member {
 	req := &check.Request
 	m := member{Winner: w, check: req, countsCost: check.countsCost}
 	m.fallsBack = fallsBack || w.Rule.OnFailure == limit.FailAllow || w.Rule.Shadow
-	terms := Terms{Mode: modeOf(req), Cost: requests.Units(req)}
+	terms := engine.Terms{Mode: engine.ModeOf(req), Cost: requests.Units(req)}
 	if check.isHeld {
 		terms.Reservation = &limit.Request{Cost: max(req.Cost, 0), Estimate: req.Estimate, AsRuled: req.AsRuled}
 	}
-	terms.fill(&m.take.Charge, &w)
+	s.steps.Fill(&m.take, &terms, &w)
 	m.isFree = req.Cost == free.Cost && (w.Rule.Algorithm != limit.Concurrency || !check.isHeld)
-	e.useRegionPart(&m.take)
 	if m.take.Hold.Kind == algorithm.Guess {
 		m.take.Cost = max(min(m.take.Cost, m.take.Rule.Capacity()), 1) // a guess is no reason to refuse a call for good
 		m.take.Hold.Kind = algorithm.Exact                             // what remains is not enough
@@ -170,5 +136,5 @@ func (m *member) claims() bool { return m.isTaken() && !m.Rule.Shadow }
 // show gives a verdict of the member's counter the rule as it was written.
 func (m *member) show(v *limit.Verdict) {
 	v.Rule = m.Rule.Public()
-	showWholeLimit(v)
+	engine.ShowWholeLimit(v)
 }

@@ -1,10 +1,11 @@
-package engine
+package waiters
 
 import (
 	"context"
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -28,7 +29,7 @@ const (
 func (a *Attempt) peekAll(ctx context.Context, now int64) (*outlook, error) {
 	calls, questions := a.peekCalls(a.claim(now))
 	answers := make([]limit.Verdict, len(calls))
-	if err := a.engine.cfg.Counters.DecideAll(ctx, calls, answers); err != nil {
+	if err := a.service.steps.Counters.DecideAll(ctx, calls, answers); err != nil {
 		return nil, err
 	}
 	seen := &outlook{limits: make([]limit.Verdict, len(a.members)), standings: make([]owner.Standing, len(a.members))}
@@ -63,7 +64,7 @@ func (a *Attempt) peekCalls(claim *owner.Claim) (calls []owner.Call, questions [
 		questions = append(questions, question{i, about})
 	}
 	peek := func(counter []byte, rule *algorithm.Rule) owner.Call {
-		return owner.Call{Charge: algorithm.Charge{Counter: counter, Rule: rule, Cost: 1, Mode: algorithm.Peek}, LocalOnly: a.isLocalOnly}
+		return owner.Call{Charge: algorithm.Charge{Counter: counter, Rule: rule, Cost: 1, Mode: algorithm.Peek}, LocalOnly: a.IsLocalOnly}
 	}
 	for i := range a.members {
 		m := &a.members[i]
@@ -73,7 +74,7 @@ func (a *Attempt) peekCalls(claim *owner.Claim) (calls []owner.Call, questions [
 		if !a.skipsCounter() {
 			ask(i, ofCounter, m.peekCall(a.claimOf(m, claim)))
 		}
-		ask(i, ofPause, peek(m.Counter.Pause(), a.engine.pauseRule))
+		ask(i, ofPause, peek(m.Counter.Pause(), a.service.pauseRule))
 		if block, ok := m.Block(); ok {
 			ask(i, ofBlock, peek(block.Counter, block.Rule))
 		}
@@ -84,7 +85,7 @@ func (a *Attempt) peekCalls(claim *owner.Claim) (calls []owner.Call, questions [
 // skipsCounter reports whether the take can serve as the peek at the counter. That saves a call if the take is allowed,
 // and with only one counter, a denial leaves nothing to give back.
 func (a *Attempt) skipsCounter() bool {
-	return a.expectsRoom && len(a.members) == 1 && a.members[0].isTaken() && !delaysRequests(a.members[0].Rule)
+	return a.expectsRoom && len(a.members) == 1 && a.members[0].isTaken() && !engine.DelaysRequests(a.members[0].Rule)
 }
 
 // peekCall returns the call that asks whether the member's whole cost fits.
@@ -98,8 +99,8 @@ func (m *member) peekCall(claim *owner.Claim) owner.Call {
 // denyDistantTurn denies a turn that is not near, as an owner does for a call with a claim. on_failure
 // knows no claims. Turns that running requests hold do not come closer with time, so they are no reason to wait.
 func (m *member) denyDistantTurn(v *limit.Verdict) {
-	if delaysRequests(m.Rule) && v.Allowed && v.InUse == 0 && v.Delay > algorithm.NearTurn {
-		*v = lateDenial(v, algorithm.NearTurn)
+	if engine.DelaysRequests(m.Rule) && v.Allowed && v.InUse == 0 && v.Delay > algorithm.NearTurn {
+		*v = engine.LateDenial(v, algorithm.NearTurn)
 	}
 }
 
@@ -111,7 +112,7 @@ func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
 	}
 	switch {
 	case v.Allowed && v.Delay > patience:
-		*v = lateDenial(v, patience)
+		*v = engine.LateDenial(v, patience)
 	case v.Reason == limit.TurnTooLate && v.RetryAfter+algorithm.NearTurn > patience:
 		v.RetryAfter += algorithm.NearTurn - patience
 	case v.Reason == limit.TurnTooLate:
@@ -122,7 +123,7 @@ func (m *member) judgeTurn(v *limit.Verdict, timeLeft time.Duration) {
 // judgeStanding denies for good if the turn behind the earlier claims comes after the check's MaxDelay. As in an ordinary
 // queue, that bound counts all who are ahead.
 func (m *member) judgeStanding(v *limit.Verdict, standing owner.Standing, waited time.Duration) {
-	if !delaysRequests(m.Rule) || m.check.MaxDelay == 0 || v.Allowed || v.InUse > 0 || standing.Wait == 0 || m.canNeverPass(v) {
+	if !engine.DelaysRequests(m.Rule) || m.check.MaxDelay == 0 || v.Allowed || v.InUse > 0 || standing.Wait == 0 || m.canNeverPass(v) {
 		return
 	}
 	lateness := waited + standing.Wait + algorithm.NearTurn - max(m.check.MaxDelay, 0)

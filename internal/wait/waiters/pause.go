@@ -1,4 +1,4 @@
-package engine
+package waiters
 
 import (
 	"context"
@@ -27,29 +27,29 @@ func newPauseRule() *algorithm.Rule {
 
 // Pause keeps all waiters from the limits and keys of the checks, for the time d. It returns when the owners have the
 // pause, and is safe to repeat.
-func (e *Engine) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
+func (s *Service) Pause(ctx context.Context, checks []limit.Request, d time.Duration) error {
 	if d < 0 || d > wait.LongestPause {
 		return &limit.InputError{Field: "duration_ms", Problem: fmt.Sprintf("is %v; a pause lasts at most an hour, and is not negative", d)}
 	}
-	g, err := e.newGroup(&wait.Waiter{Checks: checks, Holds: true})
+	g, err := s.newGroup(&wait.Waiter{Checks: checks, Holds: true})
 	if err != nil || d == 0 {
 		return err
 	}
-	if g.isLocalOnly {
+	if g.IsLocalOnly {
 		return pauseUnconfirmed{}
 	}
-	chargedAt := e.cfg.Now() + int64(d-wait.LongestPause)
+	chargedAt := s.steps.Now() + int64(d-wait.LongestPause)
 	var charges []*hold.Hold
 	for i := range g.members {
 		m := &g.members[i]
 		if m.Rule.Shadow {
 			continue
 		}
-		charge := e.cfg.Holds.Charge(m.Counter.Pause(), e.pauseRule, 1, chargedAt)
+		charge := s.steps.Holds.Charge(m.Counter.Pause(), s.pauseRule, 1, chargedAt)
 		if charge == nil {
 			return hold.ErrTooMany
 		}
-		e.cfg.Holds.Send(charge)
+		s.steps.Holds.Send(charge)
 		charges = append(charges, charge)
 	}
 	return confirmPause(ctx, charges)

@@ -1,9 +1,10 @@
-package engine
+package waiters
 
 import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
@@ -11,14 +12,7 @@ import (
 )
 
 // holds are what an allowed waiter holds. Either may be nil.
-type holds struct{ main, slots *hold.Hold }
-
-func publicHold(h *hold.Hold) *limit.Hold {
-	if h == nil {
-		return nil
-	}
-	return &h.Hold
-}
+type holds struct{ main, slots *limit.Hold }
 
 // take charges or holds all members of the group, or none. A member that only peeks keeps its verdict from the peek.
 func (a *Attempt) take(ctx context.Context, now int64, peeked *outlook) (*outlook, holds, error) {
@@ -41,7 +35,7 @@ func (a *Attempt) take(ctx context.Context, now int64, peeked *outlook) (*outloo
 		slots = 0
 	}
 	answers := make([]limit.Verdict, len(calls))
-	held, err := a.engine.decideAndSplit(ctx, calls, answers, slots)
+	held, err := a.service.decideAndSplit(ctx, calls, answers, slots)
 	if err != nil {
 		return nil, holds{}, err
 	}
@@ -66,30 +60,31 @@ func (m *member) takeCall(claim *owner.Claim) owner.Call {
 	return call
 }
 
-// decideAndSplit is decideAndHold, with a hold of their own for the first calls, which are so many slots.
-func (e *Engine) decideAndSplit(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict, slots int) (held holds, err error) {
-	lacksRoom := func(c owner.Call) bool { return !e.cfg.Holds.HasRoom(&c) }
+// decideAndSplit is DecideAndHold, with a hold of their own for the first calls, which are so many slots.
+func (s *Service) decideAndSplit(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict, slots int) (held holds, err error) {
+	lacksRoom := func(c owner.Call) bool { return !s.steps.Holds.HasRoom(&c) }
 	if slots == 0 || slices.ContainsFunc(calls, lacksRoom) {
-		held.main, err = e.decideAndHold(ctx, calls, verdicts)
+		held.main, err = s.steps.DecideAndHold(ctx, calls, verdicts)
 		return held, err
 	}
-	held.slots, err = e.cfg.Holds.Begin(calls[:slots])
+	var mainHold *hold.Hold
+	slotsHold, err := s.steps.Holds.Begin(calls[:slots])
 	if err == nil {
-		held.main, err = e.cfg.Holds.Begin(calls[slots:])
+		mainHold, err = s.steps.Holds.Begin(calls[slots:])
 	}
 	if err == nil {
-		err = e.cfg.Counters.DecideAll(ctx, calls, verdicts)
+		err = s.steps.Counters.DecideAll(ctx, calls, verdicts)
 	}
 	if err != nil {
 		verdicts = nil
 	}
-	conclude := func(h *hold.Hold) *hold.Hold {
-		if h == nil || !e.cfg.Holds.Conclude(h, calls, verdicts) {
+	conclude := func(h *hold.Hold) *limit.Hold {
+		if h == nil || !s.steps.Holds.Conclude(h, calls, verdicts) {
 			return nil
 		}
-		return h
+		return &h.Hold
 	}
-	return holds{main: conclude(held.main), slots: conclude(held.slots)}, err
+	return holds{main: conclude(mainHold), slots: conclude(slotsHold)}, err
 }
 
 // answered returns copies of the verdicts that an outlook has, and their limits.
@@ -104,32 +99,26 @@ func (g *group) answered(seen *outlook) (limits []limit.Verdict, winners []match
 }
 
 // verdict returns the verdict of the whole group.
-func (g *group) verdict(seen *outlook) limit.Verdict { return Combine(g.answered(seen)) }
+func (g *group) verdict(seen *outlook) limit.Verdict { return engine.Combine(g.answered(seen)) }
 
 // conclude returns the last verdict of a waiter, and counts it in metrics and lists.
 func (a *Attempt) conclude(seen *outlook) limit.Verdict {
-	e := a.engine
 	v := a.verdict(seen)
 	for i := range a.members {
 		m := &a.members[i]
-		own := &seen.limits[i]
-		if own.Rule == nil || m.Hashed {
-			continue
-		}
-		e.record(m.Counter, isCredential(m.check), m.take.Mode, own)
-		if !v.Allowed && v.Rule == own.Rule {
-			e.noteDenyingCounter(m.check, m.Counter, own)
+		if seen.limits[i].Rule != nil && !m.Hashed {
+			a.service.steps.Record(m.check, &m.Winner, &seen.limits[i], &v)
 		}
 	}
-	e.cfg.Metrics.Decided(&v, a.stripe)
+	a.service.steps.Metrics.Decided(&v, a.Stripe)
 	return v
 }
 
-// levelNames is [Engine.levelBuckets] for a group that was charged.
+// levelNames is [engine.Steps.LevelNames] for a group that was charged.
 func (a *Attempt) levelNames(ctx context.Context, seen *outlook) {
 	limits, winners := a.answered(seen)
 	isPeek := slices.ContainsFunc(a.members, func(m member) bool { return m.check.Peek })
-	if hasSeveralNames(winners) && !isPeek {
-		a.engine.levelBuckets(ctx, a.isLocalOnly, winners, limits)
+	if !isPeek {
+		a.service.steps.LevelNames(ctx, &a.Plan, winners, limits)
 	}
 }

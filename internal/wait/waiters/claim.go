@@ -1,10 +1,11 @@
-package engine
+package waiters
 
 import (
 	"context"
 	"slices"
 	"time"
 
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -35,7 +36,7 @@ func (m *member) needsOnlyATurn() bool {
 	if !m.claims() || m.Rule.Algorithm == limit.Concurrency {
 		return false
 	}
-	return delaysRequests(m.Rule) || m.take.Rule.Lead(m.take.Cost) <= time.Second
+	return engine.DelaysRequests(m.Rule) || m.take.Rule.Lead(m.take.Cost) <= time.Second
 }
 
 // claimOf returns the waiter's claim as a peek leaves it on the member's counter.
@@ -93,5 +94,5 @@ func (a *Attempt) Withdraw(ctx context.Context, now int64) {
 			calls = append(calls, m.peekCall(claim))
 		}
 	}
-	_ = a.engine.cfg.Counters.DecideAll(context.WithoutCancel(ctx), calls, make([]limit.Verdict, len(calls)))
+	_ = a.service.steps.Counters.DecideAll(context.WithoutCancel(ctx), calls, make([]limit.Verdict, len(calls)))
 }

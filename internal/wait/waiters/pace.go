@@ -1,9 +1,10 @@
-package engine
+package waiters
 
 import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -21,7 +22,7 @@ func (g *group) width(seen *outlook) int {
 			continue
 		}
 		units := v.Remaining
-		if delaysRequests(m.Rule) && m.unit() > 0 {
+		if engine.DelaysRequests(m.Rule) && m.unit() > 0 {
 			units = min(units, int64((algorithm.NearTurn-v.Delay)/m.unit()))
 		}
 		room = min(room, units/m.take.Cost/max(seen.standings[i].Claims, 1))
@@ -65,7 +66,7 @@ func (m *member) unit() time.Duration {
 // burst returns how many units may follow a waiter at once.
 func (m *member) burst() int64 {
 	switch {
-	case delaysRequests(m.Rule):
+	case engine.DelaysRequests(m.Rule):
 		return 1
 	case m.Rule.Algorithm == limit.FixedWindow || m.Rule.Algorithm == limit.SlidingWindowCounter:
 		return 2 * m.Rule.Capacity() // on both sides of a window's end

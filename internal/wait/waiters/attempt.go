@@ -1,4 +1,4 @@
-package engine
+package waiters
 
 import (
 	"context"
@@ -22,7 +22,7 @@ const (
 // internal/wait/DESIGN.md explains its rules.
 type Attempt struct {
 	*group
-	engine     *Engine
+	service    *Service
 	ticket     ticket
 	priority   int
 	splitsHold bool
@@ -37,22 +37,22 @@ type Attempt struct {
 }
 
 // NewAttempt validates a request that has arrived at the time now.
-func (e *Engine) NewAttempt(w *wait.Waiter, now int64) (*Attempt, error) {
+func (s *Service) NewAttempt(w *wait.Waiter, now int64) (*Attempt, error) {
 	if w.Priority < -mostPriority || w.Priority > mostPriority {
 		problem := fmt.Sprintf("is %d; it must be from %d to %d", w.Priority, -mostPriority, mostPriority)
 		return nil, &limit.InputError{Field: "priority", Problem: problem}
 	}
-	g, err := e.newGroup(w)
+	g, err := s.newGroup(w)
 	if err != nil {
 		return nil, err
 	}
-	a := &Attempt{group: g, engine: e, priority: w.Priority, splitsHold: w.SplitsHold, began: now, deadline: math.MaxInt64}
+	a := &Attempt{group: g, service: s, priority: w.Priority, splitsHold: w.SplitsHold, began: now, deadline: math.MaxInt64}
 	a.expectsRoom = w.Ticket == "" && !w.IsOpen
 	if w.MaxWait != 0 && w.MaxWait < limit.MaxWindow {
 		a.deadline = now + int64(max(w.MaxWait, 0))
 	}
 	if w.Ticket == "" {
-		a.ticket = ticket{id: max(e.cfg.WaiterID(), 1), since: now}
+		a.ticket = ticket{id: max(s.newID(), 1), since: now}
 		return a, nil
 	}
 	a.ticket, err = parseTicket(w.Ticket)
@@ -65,7 +65,7 @@ func (a *Attempt) KeepOpen(waker owner.Waker) { a.waker = waker }
 // Step asks the owners, and returns the answer to the request. If sleep is not zero, there is no answer yet. Call Step
 // again after that time, or after a wake-up.
 func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, sleep time.Duration, err error) {
-	if a.refusal != nil {
+	if a.Refusal != nil {
 		return a.refuse(now), 0, nil
 	}
 	seen, err := a.peekAll(ctx, now)
@@ -84,8 +84,8 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 	}
 	if seen.isReady() {
 		answer = wait.Answer{Verdict: a.conclude(seen), Width: a.width(seen), Pace: a.pace()}
-		answer.Hold = publicHold(held.main)
-		answer.Slots = publicHold(held.slots)
+		answer.Hold = held.main
+		answer.Slots = held.slots
 		return answer, 0, nil
 	}
 	seen, err = a.claimTurn(ctx, now, seen)
@@ -98,13 +98,13 @@ func (a *Attempt) Step(ctx context.Context, now int64) (answer wait.Answer, slee
 
 // refuse answers a waiter whose group has a refusal. Only a ban with an end can be sat out.
 func (a *Attempt) refuse(now int64) wait.Answer {
-	r := a.refusal
-	a.denial = r.verdict
-	if verdicts.HasWait(&r.verdict) && r.verdict.RetryAfter < a.timeLeft(now) {
-		return a.askAgain(min(r.verdict.RetryAfter, wait.LongestOpen))
+	r := a.Refusal
+	a.denial = r.Verdict
+	if verdicts.HasWait(&r.Verdict) && r.Verdict.RetryAfter < a.timeLeft(now) {
+		return a.askAgain(min(r.Verdict.RetryAfter, wait.LongestOpen))
 	}
-	r.count()
-	return wait.Answer{Verdict: r.verdict, IsFinal: true, Width: mostWidth}
+	r.Count()
+	return wait.Answer{Verdict: r.Verdict, IsFinal: true, Width: mostWidth}
 }
 
 // afterDenial decides whether the waiter gives up, asks again, or sleeps here.

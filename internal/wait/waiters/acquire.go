@@ -1,4 +1,4 @@
-package engine
+package waiters
 
 import (
 	"context"
@@ -8,12 +8,12 @@ import (
 )
 
 // Acquire answers one request of a waiter. It only sleeps, and an [Attempt] decides.
-func (e *Engine) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
-	a, err := e.NewAttempt(&w, e.cfg.Now())
+func (s *Service) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error) {
+	a, err := s.NewAttempt(&w, s.steps.Now())
 	if err != nil {
 		return wait.Answer{}, err
 	}
-	open := e.cfg.Open
+	open := s.open
 	size := openBytes(w.Checks, a.members)
 	var bell <-chan struct{}
 	if w.IsOpen {
@@ -23,18 +23,18 @@ func (e *Engine) Acquire(ctx context.Context, w wait.Waiter) (wait.Answer, error
 		defer open.leave(a.ticket.id, size)
 		a.KeepOpen(open)
 	}
-	answer, err := e.stepAndSleep(ctx, a, bell)
+	answer, err := s.stepAndSleep(ctx, a, bell)
 	isDecided := answer.Verdict.Allowed || answer.IsFinal
 	if ctx.Err() != nil && !isDecided {
-		a.Withdraw(ctx, e.cfg.Now())
+		a.Withdraw(ctx, s.steps.Now())
 		return wait.Answer{}, ctx.Err()
 	}
 	return answer, err
 }
 
-func (e *Engine) stepAndSleep(ctx context.Context, a *Attempt, bell <-chan struct{}) (wait.Answer, error) {
+func (s *Service) stepAndSleep(ctx context.Context, a *Attempt, bell <-chan struct{}) (wait.Answer, error) {
 	for ctx.Err() == nil {
-		answer, sleep, err := a.Step(ctx, e.cfg.Now())
+		answer, sleep, err := a.Step(ctx, s.steps.Now())
 		if err != nil || sleep == 0 {
 			return answer, err
 		}
@@ -43,7 +43,7 @@ func (e *Engine) stepAndSleep(ctx context.Context, a *Attempt, bell <-chan struc
 		case <-bell:
 		case <-ctx.Done():
 		}
-		if e.cfg.Open.isOver() {
+		if s.open.isOver() {
 			return a.askAgain(0), nil
 		}
 	}
