@@ -103,18 +103,6 @@ func TestMailboxUnderAReader(t *testing.T) {
 	})
 }
 
-func TestStaticGivesOneView(t *testing.T) {
-	views := Static(Member{ID: "b"}, Member{ID: "a"})
-	if v := <-views; len(v.Members) != 2 || v.Members[0].ID != "a" {
-		t.Errorf("view %v", v)
-	}
-	select {
-	case v := <-views:
-		t.Errorf("a second view %v", v)
-	default:
-	}
-}
-
 // A renamed process has its old name, but an ID that no other process has.
 func TestRename(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -68,11 +68,3 @@ func (m *Mailbox) Put(v View) {
 
 // Views returns the channel from which the reader receives.
 func (m *Mailbox) Views() <-chan View { return m.ch }
-
-// Static returns a channel that delivers a single view of the members. Use it instead of gossip for a
-// cluster whose members are known and never change.
-func Static(members ...Member) <-chan View {
-	m := NewMailbox()
-	m.Put(NewView(members))
-	return m.Views()
-}
