@@ -6,19 +6,7 @@ import (
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/files/keptfile"
-	"github.com/ringlimit/ringlimit/membership"
 )
-
-// listJSON is a List in its file.
-type listJSON struct {
-	Count   uint64       `json:"count"`
-	Members []memberJSON `json:"members"`
-}
-
-type memberJSON struct {
-	Name   string `json:"name"`
-	Gossip string `json:"gossip"`
-}
 
 // fileIn is the list's file in a data directory.
 func fileIn(dir string) keptfile.File {
@@ -44,22 +32,20 @@ func Load(dir string) (List, error) {
 func (l List) Save(dir string) error { return fileIn(dir).Save(encode(l)) }
 
 func encode(l List) []byte {
-	out := listJSON{l.Count, make([]memberJSON, len(l.Members))}
-	for i, m := range l.Members {
-		out.Members[i] = memberJSON{string(m.ID), m.Gossip}
+	if l.Members == nil {
+		l.Members = []Member{} // written as [], and not as null
 	}
-	content, _ := json.MarshalIndent(out, "", " ") // strings and numbers only
+	content, _ := json.MarshalIndent(l, "", " ") // strings and numbers only
 	return append(content, '\n')
 }
 
 func decode(content []byte) (List, error) {
-	var in listJSON
-	if err := json.Unmarshal(content, &in); err != nil {
+	var l List
+	if err := json.Unmarshal(content, &l); err != nil {
 		return List{}, err
 	}
-	l := List{Count: in.Count}
-	for _, m := range in.Members {
-		l.Members = append(l.Members, Member{membership.NodeID(m.Name), m.Gossip})
+	if len(l.Members) == 0 {
+		l.Members = nil
 	}
 	if err := l.Check(); err != nil {
 		return List{}, fmt.Errorf("the list is invalid: %w", err)

@@ -12,15 +12,16 @@ import (
 
 // Member is a member on a List.
 type Member struct {
-	ID     membership.NodeID // its name; see [membership.Member.Name]
-	Gossip string            // host:port of its gossip when it was last there
+	ID     membership.NodeID `json:"name"`   // its name; see [membership.Member.Name]
+	Gossip string            `json:"gossip"` // host:port of its gossip when it was last there
 }
 
 // List is the members that owned counters when a node last knew. The counters are on their disks,
 // so a cluster that starts anew waits for them. The zero List says that the node remembers nothing.
+// Its JSON form is stored in the data directory.
 type List struct {
-	Count   uint64   // a later list has a higher one
-	Members []Member // sorted by ID, which are distinct
+	Count   uint64   `json:"count"`   // a later list has a higher one
+	Members []Member `json:"members"` // sorted by ID, which are distinct
 }
 
 // Bounds on what a list may have. The bound on Count is far above what nodes reach: one made-up
