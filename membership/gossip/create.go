@@ -3,7 +3,6 @@ package gossip
 import (
 	"errors"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -47,12 +46,4 @@ func listen(mc *memberlist.Config) (*sockets, error) {
 	}
 }
 
-// startError returns the system's error about the socket, without the layers that memberlist wraps
-// around it.
-func startError(err error) error {
-	text := err.Error()
-	if at := strings.LastIndex(text, "listen "); at >= 0 {
-		text = text[at:]
-	}
-	return errors.New("gossip: " + text)
-}
+func startError(err error) error { return errors.New("gossip: " + err.Error()) }

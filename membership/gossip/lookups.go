@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"sync"
@@ -96,21 +97,14 @@ func (g *Gossip) refreshNames(ctx context.Context) {
 func (g *Gossip) resolveJoin(ctx context.Context) targets {
 	g.refreshNames(ctx)
 	found := targets{unresolved: map[string]error{}}
-	for i, address := range g.joinAddresses {
+	for _, address := range g.joinAddresses {
 		ips, err := g.hostAddresses(address)
 		if len(ips) == 0 {
 			found.unresolved[address.text] = err
 		}
-		port := address.port
-		if port == 0 {
-			port = g.cfg.sharedPort()
-		}
+		port := cmp.Or(address.port, g.cfg.sharedPort())
 		for _, ip := range ips {
-			if i >= g.listed {
-				found.earlier = append(found.earlier, netip.AddrPortFrom(ip, port))
-			} else {
-				found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
-			}
+			found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
 		}
 	}
 	return found
