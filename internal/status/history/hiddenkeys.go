@@ -25,17 +25,10 @@ func withHiddenKeys(items []Item, h Hiding) (hidden []Item, changed bool) {
 	if h == nil {
 		return items, false
 	}
-	hidden = items
 	for i := range items {
 		item, hadKeys := items[i].withHiddenKeys(h)
-		if !hadKeys {
-			continue
-		}
-		if !changed {
-			hidden = slices.Clone(items)
-		}
-		hidden[i] = item
-		changed = true
+		hidden = append(hidden, item)
+		changed = changed || hadKeys
 	}
 	return hidden, changed
 }
