@@ -33,6 +33,5 @@ func (ca *authority) issue(ctx context.Context, ns *namespace) error {
 	if err != nil {
 		return err
 	}
-	_, err = ns.run(ctx, string(secret), "kubectl", "apply", "--filename", "-")
-	return err
+	return ns.apply(ctx, string(secret))
 }

@@ -15,21 +15,22 @@ const (
 )
 
 func chartStories(released string) []story {
+	api := service{"ringlimit", "7700", dialHTTP}
 	return []story{
-		{"chart", true, connectHTTP, []event{
+		{"chart", true, api, []event{
 			{"install", "`helm install`, 3 pods, after a failed attempt with a typo in the rules", install},
 			{"rule-change", "`helm upgrade` with another rule file", changeRules},
 			{"rule-typo", "`helm upgrade` with a typo in the rules, which must fail", upgradeWithTypo},
-			{"rollout", "`kubectl rollout restart`", thenAwait("rollout restart "+statefulSet, statefulSet, 3)},
-			{"force-delete", "one pod is deleted with `--force`", thenAwait("delete pod ringlimit-1 --force --grace-period 0", statefulSet, 3)},
-			{"delete-all", "all pods are deleted at once", thenAwait("delete pods --selector !job-name", statefulSet, 3)},
+			{"rollout", "`kubectl rollout restart`", thenAwait(statefulSet, 3, "rollout restart "+statefulSet)},
+			{"force-delete", "one pod is deleted with `--force`", thenAwait(statefulSet, 3, "delete pod ringlimit-1 --force --grace-period 0")},
+			{"delete-all", "all pods are deleted at once", thenAwait(statefulSet, 3, "delete pods --selector !job-name")},
 			{"scale", "3 → 6 → 2 → 0 → 3 pods", scale(6, 2, 0, 3)},
 		}},
-		{"chart-six", true, connectHTTP, []event{
-			{"install-six", "`helm install`, 6 pods", installChart(chart, "test", 6)},
+		{"chart-six", true, api, []event{
+			{"install-six", "`helm install`, 6 pods", installSix},
 			{"scale-through-zero", "6 → 0 pods; Helm refuses 3 and says to go through 6; 6 → 3", scaleThroughZero},
 		}},
-		{"chart-released", true, connectHTTP, []event{
+		{"chart-released", true, api, []event{
 			{"install-released", "chart and image of the previous release, with traffic once it serves", installReleased(released)},
 			{"upgrade", "`helm upgrade --reuse-values` from the previous release", upgrade},
 		}},
@@ -40,26 +41,29 @@ func (ns *namespace) helm(ctx context.Context, chart string, args ...string) (st
 	return ns.run(ctx, "", "helm", append([]string{"upgrade", "--install", "ringlimit", chart}, args...)...)
 }
 
+// release installs or upgrades a chart, and waits until so many pods are Ready.
+func (ns *namespace) release(ctx context.Context, chart string, pods int, args ...string) error {
+	if _, err := ns.helm(ctx, chart, args...); err != nil {
+		return err
+	}
+	return ns.awaitPods(ctx, statefulSet, pods)
+}
+
 // values differ from the defaults only so that all pods fit on one small node.
 func values(tag, rules string, replicas int) []string {
 	set := fmt.Sprintf("image.tag=%s,replicas=%d,resources.requests.cpu=100m,resources.requests.memory=64Mi", tag, replicas)
 	return []string{"--set", set, "--set-file", "rules=" + testdata + rules}
 }
 
-func installChart(chart, tag string, replicas int) func(context.Context, *namespace) error {
-	return func(ctx context.Context, ns *namespace) error {
-		if _, err := ns.helm(ctx, chart, values(tag, "rules.yaml", replicas)...); err != nil {
-			return err
-		}
-		return ns.awaitPods(ctx, statefulSet, replicas)
-	}
+func installSix(ctx context.Context, ns *namespace) error {
+	return ns.release(ctx, chart, 6, values("test", "rules.yaml", 6)...)
 }
 
 func install(ctx context.Context, ns *namespace) error {
 	if err := ns.requireRuleCheckFailure(ctx, values("test", "rules-typo.yaml", 3)...); err != nil {
 		return err
 	}
-	if err := installChart(chart, "test", 3)(ctx, ns); err != nil {
+	if err := ns.release(ctx, chart, 3, values("test", "rules.yaml", 3)...); err != nil {
 		return err
 	}
 	for pod := range 3 {
@@ -125,10 +129,7 @@ func changeRules(ctx context.Context, ns *namespace) error {
 func scale(sizes ...int) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
 		for _, size := range sizes {
-			if _, err := ns.helm(ctx, chart, "--reuse-values", "--set", fmt.Sprint("replicas=", size)); err != nil {
-				return err
-			}
-			if err := ns.awaitPods(ctx, statefulSet, size); err != nil {
+			if err := ns.release(ctx, chart, size, "--reuse-values", "--set", fmt.Sprint("replicas=", size)); err != nil {
 				return err
 			}
 		}
@@ -152,7 +153,7 @@ func installReleased(source string) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
 		ns.closed.Store(true)
 		defer ns.closed.Store(false)
-		if err := installChart(filepath.Join(source, chart), "released", 3)(ctx, ns); err != nil {
+		if err := ns.release(ctx, filepath.Join(source, chart), 3, values("released", "rules.yaml", 3)...); err != nil {
 			return err
 		}
 		return await(ctx, func() error {
@@ -166,8 +167,5 @@ func installReleased(source string) func(context.Context, *namespace) error {
 }
 
 func upgrade(ctx context.Context, ns *namespace) error {
-	if _, err := ns.helm(ctx, chart, "--reuse-values", "--set", "image.tag=test"); err != nil {
-		return err
-	}
-	return ns.awaitPods(ctx, statefulSet, 3)
+	return ns.release(ctx, chart, 3, "--reuse-values", "--set", "image.tag=test")
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -14,18 +13,15 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 )
 
-// connectHTTP opens a new connection for each request, so that a pod gets traffic as soon as it is Ready.
-func connectHTTP(ctx context.Context, ns *namespace) (dialer, error) {
-	address, err := ns.serviceAddress(ctx, "ringlimit", "7700")
-	if err != nil {
-		return nil, err
-	}
-	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
-	check := func(_ context.Context, key string) (answer, error) {
-		response, err := client.Post("http://"+address+"/v1/check", "application/json", strings.NewReader(`{"key":"`+key+`"}`))
+// httpClient opens a new connection for each request, so that a pod gets traffic as soon as it is Ready.
+var httpClient = &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
+
+// dialHTTP uses ringlimit's HTTP API.
+func dialHTTP(_ context.Context, address string) (checker, error) {
+	return func(_ context.Context, key string) (answer, error) {
+		response, err := httpClient.Post("http://"+address+"/v1/check", "application/json", strings.NewReader(`{"key":"`+key+`"}`))
 		if err != nil {
 			return answer{}, err
 		}
@@ -39,33 +35,22 @@ func connectHTTP(ctx context.Context, ns *namespace) (dialer, error) {
 		}
 		err = json.NewDecoder(response.Body).Decode(&decision)
 		return answer{allowed: decision.Allowed, fallback: decision.Source == "fallback"}, err
-	}
-	return func() (checker, error) { return check, nil }, nil
+	}, nil
 }
 
-// connectEnvoy speaks Envoy's protocol over long-lived connections, as Envoy does. A nil config means no TLS.
-func connectEnvoy(service string, config *tls.Config) func(context.Context, *namespace) (dialer, error) {
-	transport := insecure.NewCredentials()
-	if config != nil {
-		transport = credentials.NewTLS(config)
-	}
+// dialEnvoy speaks Envoy's protocol over long-lived connections, as Envoy does.
+func dialEnvoy(transport credentials.TransportCredentials) dialer {
 	reconnect := grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: pause, Multiplier: 1, MaxDelay: pause},
 		MinConnectTimeout: time.Second,
 	}
-	return func(ctx context.Context, ns *namespace) (dialer, error) {
-		address, err := ns.serviceAddress(ctx, service, "8081")
+	return func(ctx context.Context, address string) (checker, error) {
+		conn, err := grpc.NewClient(address, grpc.WithTransportCredentials(transport), grpc.WithConnectParams(reconnect))
 		if err != nil {
 			return nil, err
 		}
-		return func() (checker, error) {
-			conn, err := grpc.NewClient(address, grpc.WithTransportCredentials(transport), grpc.WithConnectParams(reconnect))
-			if err != nil {
-				return nil, err
-			}
-			context.AfterFunc(ctx, func() { _ = conn.Close() })
-			return envoyChecker(rls.NewRateLimitServiceClient(conn)), nil
-		}, nil
+		context.AfterFunc(ctx, func() { _ = conn.Close() })
+		return envoyChecker(rls.NewRateLimitServiceClient(conn)), nil
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"os"
 	"strings"
 
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 	"sigs.k8s.io/yaml"
 )
 
@@ -19,24 +21,25 @@ const (
 )
 
 func envoyStories(ca *authority) []story {
-	restart := thenAwait("rollout restart "+ratelimitSet, ratelimitSet, 3)
-	deleteAll := thenAwait("delete pods --all", ratelimitSet, 3)
-	connectGateway := connectEnvoy("envoy-ratelimit", &tls.Config{RootCAs: ca.Pool(), ServerName: certificateName})
+	restart := thenAwait(ratelimitSet, 3, "rollout restart "+ratelimitSet)
+	deleteAll := thenAwait(ratelimitSet, 3, "delete pods --all")
+	gateway := service{"envoy-ratelimit", "8081", dialEnvoy(credentials.NewTLS(&tls.Config{RootCAs: ca.Pool(), ServerName: certificateName}))}
+	plain := service{"ratelimit", "8081", dialEnvoy(insecure.NewCredentials())}
 	return []story{
-		{"envoy-gateway", false, connectGateway, []event{
+		{"envoy-gateway", false, gateway, []event{
 			{"envoy-gateway-install", "Envoy Gateway's Deployment with the documented values", ca.installGateway},
 			{"envoy-gateway-renewal", "its certificate is renewed, then a rollout", ca.renewAndRestart(3)},
 		}},
-		{"envoy-gateway-image", false, connectGateway, []event{
+		{"envoy-gateway-image", false, gateway, []event{
 			{"envoy-gateway-image-install", "Envoy Gateway's Deployment with only the image changed, 1 pod", ca.installGatewayImage},
 			{"envoy-gateway-image-renewal", "its certificate is renewed, then a rollout", ca.renewAndRestart(1)},
 		}},
-		{"istio", true, connectEnvoy("ratelimit", nil), []event{
+		{"istio", true, plain, []event{
 			{"istio-install", "the documented StatefulSet behind Istio's Service", installStatefulSet("istio.yaml")},
 			{"istio-rollout", "`kubectl rollout restart`", restart},
 			{"istio-delete-all", "all pods are deleted at once", deleteAll},
 		}},
-		{"contour", true, connectEnvoy("ratelimit", nil), []event{
+		{"contour", true, plain, []event{
 			{"contour-install", "the documented StatefulSet behind Contour's Service", installStatefulSet("contour.yaml")},
 			{"contour-rollout", "`kubectl rollout restart`", restart},
 		}},
@@ -64,7 +67,7 @@ func installStatefulSet(service string) func(context.Context, *namespace) error 
 		if err := ns.kubectl(ctx, createLimits, "apply --filename "+testdata+service, createSecret()); err != nil {
 			return err
 		}
-		if _, err := ns.run(ctx, manifest, "kubectl", "apply", "--filename", "-"); err != nil {
+		if err := ns.apply(ctx, manifest); err != nil {
 			return err
 		}
 		return ns.awaitPods(ctx, ratelimitSet, 3)
@@ -151,6 +154,6 @@ func (ca *authority) renewAndRestart(replicas int) func(context.Context, *namesp
 		if err := ca.issue(ctx, ns); err != nil {
 			return err
 		}
-		return thenAwait("rollout restart "+gatewayDeployment, gatewayDeployment, replicas)(ctx, ns)
+		return thenAwait(gatewayDeployment, replicas, "rollout restart "+gatewayDeployment)(ctx, ns)
 	}
 }

@@ -30,7 +30,7 @@ type event struct {
 type story struct {
 	namespace string
 	volumes   bool // counters are on persistent volumes, so no extra request is acceptable
-	connect   func(context.Context, *namespace) (dialer, error)
+	service   service
 	events    []event
 }
 
@@ -144,7 +144,7 @@ func (s story) play(logs string) []result {
 	load := new(traffic)
 	if err == nil {
 		defer ns.remove()
-		go load.run(ctx, func() (dialer, error) { return s.connect(ctx, ns) })
+		go load.run(ctx, ns, s.service)
 	}
 	var results []result
 	for _, e := range s.events {

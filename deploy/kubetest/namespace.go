@@ -46,6 +46,11 @@ func (ns *namespace) output(ctx context.Context, command string) (string, error)
 	return ns.run(ctx, "", "kubectl", strings.Fields(command)...)
 }
 
+func (ns *namespace) apply(ctx context.Context, manifest string) error {
+	_, err := ns.run(ctx, manifest, "kubectl", "apply", "--filename", "-")
+	return err
+}
+
 func (ns *namespace) create(ctx context.Context, logs string) error {
 	if err := os.MkdirAll(logs, 0o755); err != nil {
 		return err
@@ -80,12 +85,12 @@ func (ns *namespace) describe(ctx context.Context) string {
 	return pods + logs
 }
 
-func (ns *namespace) serviceAddress(ctx context.Context, service, port string) (string, error) {
-	ip, err := ns.output(ctx, "get service "+service+" --output jsonpath={.spec.clusterIP}")
+func (ns *namespace) addressOf(ctx context.Context, s service) (string, error) {
+	ip, err := ns.output(ctx, "get service "+s.name+" --output jsonpath={.spec.clusterIP}")
 	if ns.closed.Load() {
 		return "", errors.New("the namespace takes no traffic yet")
 	}
-	return net.JoinHostPort(ip, port), err
+	return net.JoinHostPort(ip, s.port), err
 }
 
 // awaitPods waits until the workload is rolled out and has exactly n pods, all of them Ready and none terminating.
@@ -108,10 +113,10 @@ func (ns *namespace) refreshFiles(ctx context.Context) error {
 	return ns.kubectl(ctx, fmt.Sprint("annotate pods --all --overwrite refreshed=", time.Now().UnixNano()))
 }
 
-// thenAwait returns an event that runs a kubectl command and waits until the workload has n pods again.
-func thenAwait(command, workload string, n int) func(context.Context, *namespace) error {
+// thenAwait returns an event that runs kubectl commands, and waits until the workload has n pods again.
+func thenAwait(workload string, n int, commands ...string) func(context.Context, *namespace) error {
 	return func(ctx context.Context, ns *namespace) error {
-		if err := ns.kubectl(ctx, command); err != nil {
+		if err := ns.kubectl(ctx, commands...); err != nil {
 			return err
 		}
 		return ns.awaitPods(ctx, workload, n)

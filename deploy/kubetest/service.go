@@ -28,7 +28,8 @@ const (
 
 func serviceStories() []story {
 	first, second := rand.Text(), rand.Text()
-	return []story{{"service", false, connectService, []event{
+	rollBackAtOnce := thenAwait(deployment, instances, "rollout restart "+deployment, "rollout status "+deployment, "rollout undo "+deployment)
+	return []story{{"service", false, service{"app", "8080", dialApp}, []event{
 		{"service-install", "the Go guide's program, 2 pods", installService(first)},
 		{"service-rollback", "a rollout and an immediate rollback", rollBackAtOnce},
 		{"service-new-secret", "a rollout with another secret, which must stop", changeSecret(first)},
@@ -37,21 +38,16 @@ func serviceStories() []story {
 	}}}
 }
 
-// connectService sends the text messages of the Go guide's program. Each user has an address of its own.
-func connectService(ctx context.Context, ns *namespace) (dialer, error) {
-	address, err := ns.serviceAddress(ctx, "app", "8080")
-	if err != nil {
-		return nil, err
-	}
-	client := &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
-	check := func(ctx context.Context, key string) (answer, error) {
+// dialApp sends the text messages of the Go guide's program. Each user has an address of its own.
+func dialApp(_ context.Context, address string) (checker, error) {
+	return func(ctx context.Context, key string) (answer, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+"/sms", http.NoBody)
 		if err != nil {
 			return answer{}, err
 		}
 		request.Header.Set("X-User", key)
 		request.Header.Set("X-Forwarded-For", fmt.Sprintf("2001:db8:%x::1", uint16(crc32.ChecksumIEEE([]byte(key))))) //nolint:gosec // any 16 bits will do
-		response, err := client.Do(request)
+		response, err := httpClient.Do(request)
 		if err != nil {
 			return answer{}, err
 		}
@@ -60,8 +56,7 @@ func connectService(ctx context.Context, ns *namespace) (dialer, error) {
 			return answer{}, fmt.Errorf("status %s", response.Status)
 		}
 		return answer{allowed: response.StatusCode == http.StatusOK}, nil
-	}
-	return func() (checker, error) { return check, nil }, nil
+	}, nil
 }
 
 // deployService applies the manifest under a name, after replacing pairs of old and new text.
@@ -71,15 +66,13 @@ func (ns *namespace) deployService(ctx context.Context, name string, changes ...
 		return err
 	}
 	changed := strings.NewReplacer(changes...).Replace(string(manifest))
-	_, err = ns.run(ctx, strings.ReplaceAll(changed, "NAME", name), "kubectl", "apply", "--filename", "-")
-	return err
+	return ns.apply(ctx, strings.ReplaceAll(changed, "NAME", name))
 }
 
 // setSecrets replaces the Secret. old may be empty.
 func (ns *namespace) setSecrets(ctx context.Context, secret, old string) error {
 	const format = `{"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "app"}, "stringData": {"ringlimit": %q, "ringlimit-old": %q}}`
-	_, err := ns.run(ctx, fmt.Sprintf(format, secret, old), "kubectl", "apply", "--filename", "-")
-	return err
+	return ns.apply(ctx, fmt.Sprintf(format, secret, old))
 }
 
 // awaitLog waits until so many pods of a Deployment have logged a text.
@@ -116,14 +109,6 @@ func installService(secret string) func(context.Context, *namespace) error {
 		}
 		return err
 	}
-}
-
-func rollBackAtOnce(ctx context.Context, ns *namespace) error {
-	err := ns.kubectl(ctx, "rollout restart "+deployment, "rollout status "+deployment, "rollout undo "+deployment)
-	if err != nil {
-		return err
-	}
-	return ns.awaitPods(ctx, deployment, instances)
 }
 
 // changeSecret rolls out another secret. When the rollout has stopped, it returns to the right secret.

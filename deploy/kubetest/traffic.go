@@ -29,8 +29,14 @@ type answer struct {
 // A checker sends one request. A dialer returns a checker with a connection of its own.
 type (
 	checker func(ctx context.Context, key string) (answer, error)
-	dialer  func() (checker, error)
+	dialer  func(ctx context.Context, address string) (checker, error)
 )
+
+// A service is the Service that gets a story's traffic.
+type service struct {
+	name, port string
+	dial       dialer
+}
 
 type counts struct {
 	requests      int
@@ -60,17 +66,13 @@ type traffic struct {
 	probes  int
 }
 
-// run sends requests from the moment that connect finds the Service until ctx ends.
-func (t *traffic) run(ctx context.Context, connect func() (dialer, error)) {
-	var checkers []checker
+// run sends requests from the moment that the Service exists until ctx ends.
+func (t *traffic) run(ctx context.Context, ns *namespace, s service) {
+	checkers := make([]checker, workers+1) // the last is for probes
 	err := await(ctx, func() error {
-		dial, err := connect()
-		for err == nil && len(checkers) <= workers {
-			var check checker
-			check, err = dial()
-			if err == nil {
-				checkers = append(checkers, check)
-			}
+		address, err := ns.addressOf(ctx, s)
+		for i := 0; i < len(checkers) && err == nil; i++ {
+			checkers[i], err = s.dial(ctx, address)
 		}
 		return err
 	})
