@@ -2,19 +2,19 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/prometheus/procfs"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
@@ -31,26 +31,28 @@ func httpAddress(node int) string   { return fmt.Sprint("127.0.0.1:", 20002+3*no
 
 // fleet is the processes of one run.
 type fleet struct {
-	binary, dir string
-	kind        string
-	size        int
-	group       launch.Group
-	serverPIDs  []int // of the separate cluster, if there is one
+	testbed.Bed
+	binary, kind string
+	size         int   // how many nodes have been started
+	serverPIDs   []int // of the separate cluster, if there is one
 }
 
-func (f *fleet) file(name string) string { return filepath.Join(f.dir, name) }
+func (f *fleet) logFile(node int) string { return f.Path(fmt.Sprintf("n%d.log", node)) }
 
-func (f *fleet) logFile(node int) string { return f.file(fmt.Sprintf("n%d.log", node)) }
-
-func (f *fleet) start() error {
-	err := errors.Join(
-		os.WriteFile(f.file("secret"), []byte(rand.Text()+rand.Text()), 0o600),
-		os.WriteFile(f.file("rules.yaml"), []byte(rules), 0o600),
-	)
-	for i := 0; i < f.size && err == nil; i++ {
-		err = f.startNode(i)
+// grow starts more nodes, all at once, and waits until the fleet has settled.
+func (f *fleet) grow(ctx context.Context, count int) error {
+	for range count {
+		if err := f.startNode(f.size); err != nil {
+			return err
+		}
+		f.size++
 	}
-	return err
+	for !f.settled(ctx) {
+		if err := timing.Sleep(ctx, pollInterval); err != nil {
+			return fmt.Errorf("the nodes have not formed one ring: %w", err)
+		}
+	}
+	return nil
 }
 
 func (f *fleet) startNode(i int) error {
@@ -59,18 +61,8 @@ func (f *fleet) startNode(i int) error {
 		return err
 	}
 	command.Log = f.logFile(i)
-	_, err = f.group.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
+	_, err = f.Launch(command.With(os.Environ()...)) //nolint:forbidigo // so that a run can try other settings
 	return err
-}
-
-// awaitRing waits until the nodes have settled.
-func (f *fleet) awaitRing(ctx context.Context) error {
-	for !f.settled(ctx) {
-		if err := timing.Sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("the nodes have not formed one ring: %w", err)
-		}
-	}
-	return nil
 }
 
 // settled reports whether every node's ring has all members, and no partition is moving. With a separate cluster,
@@ -101,61 +93,51 @@ func (f *fleet) settledAt(ctx context.Context, node int) bool {
 	return err == nil && len(ring.Members) == f.size && ring.Incoming == 0 && ring.Outgoing == 0
 }
 
-// sample has totals over all nodes.
-type sample struct {
-	at          time.Time
-	cpu         float64 // seconds, including those of separate servers
-	memory      int     // resident bytes, without those of separate servers
-	servers     usage   // of a separate cluster
-	deaths      int     // log lines about lost members
-	connections int     // opened by any process in this network namespace
-}
-
-// sample measures the nodes after a delay.
-func (f *fleet) sample(ctx context.Context, delay time.Duration) (sample, error) {
-	if err := timing.Sleep(ctx, delay); err != nil {
-		return sample{}, err
-	}
-	self, err := procfs.Self()
-	if err != nil {
-		return sample{}, err
-	}
-	network, err := self.Snmp()
-	if err != nil {
-		return sample{}, err
-	}
-	s := sample{at: time.Now(), connections: int(*network.ActiveOpens)}
-	nodes, err := usageOf(f.group.PIDs())
-	if err != nil {
-		return sample{}, err
-	}
-	if s.servers, err = usageOf(f.serverPIDs); err != nil {
-		return sample{}, err
-	}
-	s.cpu, s.memory = nodes.cpu+s.servers.cpu, nodes.memory
-	for i := range f.group.PIDs() {
-		log, err := os.ReadFile(f.logFile(i))
-		if err != nil {
-			return sample{}, err
-		}
-		s.deaths += bytes.Count(log, []byte("a member was lost"))
-	}
-	return s, nil
-}
-
-// usage is what some processes use together.
+// usage is what the fleet has used, so far or during a step of the run.
 type usage struct {
-	cpu    float64 // seconds
-	memory int     // resident bytes
+	nodes, servers time.Duration // CPU time; the servers are those of a separate cluster
+	connections    int           // opened by any process in this network namespace
 }
 
-func usageOf(pids []int) (u usage, err error) {
-	memory, err := cpu.Memory(pids...)
+func (u usage) cpuSeconds() float64 { return (u.nodes + u.servers).Seconds() }
+
+func (f *fleet) usage() (u usage, err error) {
+	self, err := procfs.Self()
 	if err != nil {
 		return u, err
 	}
-	u.memory = int(memory)
-	used, err := cpu.Precise(pids...) // an idle instance uses less than one clock tick
-	u.cpu = used.Seconds()
-	return u, err
+	network, err := self.Snmp()
+	if err != nil {
+		return u, err
+	}
+	nodes, nodesErr := cpu.Precise(f.PIDs()...) // an idle instance uses less than one clock tick
+	servers, serversErr := cpu.Precise(f.serverPIDs...)
+	return usage{nodes, servers, int(*network.ActiveOpens)}, errors.Join(nodesErr, serversErr)
+}
+
+// observe runs a step, and returns what the fleet has used meanwhile, and how many seconds that took.
+func (f *fleet) observe(ctx context.Context, step func() error) (used usage, seconds float64, err error) {
+	began := time.Now()
+	before, err := f.usage()
+	if err != nil {
+		return used, 0, err
+	}
+	if err := cmp.Or(step(), ctx.Err()); err != nil {
+		return used, 0, err
+	}
+	seconds = time.Since(began).Seconds()
+	after, err := f.usage()
+	return usage{after.nodes - before.nodes, after.servers - before.servers, after.connections - before.connections}, seconds, err
+}
+
+// deaths counts the log lines about lost members.
+func (f *fleet) deaths() (count int, err error) {
+	for node := range f.size {
+		log, err := os.ReadFile(f.logFile(node))
+		if err != nil {
+			return 0, err
+		}
+		count += bytes.Count(log, []byte("a member was lost"))
+	}
+	return count, nil
 }

@@ -24,7 +24,7 @@ func (f *fleet) command(i int) (launch.Command, error) {
 	}
 	if f.kind == serve {
 		command := launch.Serve(f.binary, "--name", fmt.Sprint("n", i),
-			"--rules", f.file("rules.yaml"), "--secret-file", f.file("secret"),
+			"--rules", f.Path("rules.yaml"), "--secret-file", f.Path("secret"),
 			"--gossip", gossipAddress(i), "--admin", adminAddress(i), "--http", httpAddress(i))
 		for _, seed := range seeds {
 			command.Args = append(command.Args, "--join", seed)
@@ -36,6 +36,6 @@ func (f *fleet) command(i int) (launch.Command, error) {
 	if f.kind == separate {
 		return command.With("RINGLIMIT_SERVERS="+servers.List(), "RINGLIMIT_NAMESPACE=none"), err
 	}
-	return command.With(fmt.Sprint("RINGLIMIT_NAME=n", i), "RINGLIMIT_SECRET_FILE="+f.file("secret"),
+	return command.With(fmt.Sprint("RINGLIMIT_NAME=n", i), "RINGLIMIT_SECRET_FILE="+f.Path("secret"),
 		"RINGLIMIT_JOIN="+strings.Join(seeds, ","), "RINGLIMIT_GOSSIP="+gossipAddress(i), "RINGLIMIT_PEER="+launch.AnyPort), err
 }

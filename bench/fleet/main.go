@@ -13,12 +13,15 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
 	"os"
 	"time"
 
+	"github.com/ringlimit/ringlimit/bench/cpu"
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/servers"
 	"github.com/ringlimit/ringlimit/internal/timing"
@@ -54,7 +57,7 @@ func main() {
 func run(ctx context.Context, binary, kind string, size int, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	f := &fleet{binary: binary, kind: kind, size: size}
+	f := &fleet{binary: binary, kind: kind}
 	if kind == separate {
 		cluster, err := servers.Start(ctx, binary)
 		if err != nil {
@@ -67,32 +70,24 @@ func run(ctx context.Context, binary, kind string, size int, timeout time.Durati
 	if err != nil {
 		return err
 	}
-	f.dir = dir
-	err = measure(ctx, f)
-	f.group.Kill()
+	f.Dir = dir
+	err = measure(ctx, f, size)
+	f.Kill()
 	if err != nil {
 		return fmt.Errorf("%w (the logs are in %s)", err, dir)
 	}
 	return os.RemoveAll(dir)
 }
 
-func measure(ctx context.Context, f *fleet) error {
-	before, err := f.sample(ctx, 0)
+func measure(ctx context.Context, f *fleet, size int) error {
+	if err := errors.Join(f.WriteFile("secret", rand.Text()+rand.Text()), f.WriteFile("rules.yaml", rules)); err != nil {
+		return err
+	}
+	used, seconds, err := f.observe(ctx, func() error { return f.grow(ctx, size) })
 	if err != nil {
 		return err
 	}
-	if err := f.start(); err != nil {
-		return err
-	}
-	if err := f.awaitRing(ctx); err != nil {
-		return err
-	}
-	settled, err := f.sample(ctx, 0)
-	if err != nil {
-		return err
-	}
-	fmt.Printf("%d nodes: settled after %.1f s, %.1f s of CPU time and %d TCP connections\n",
-		f.size, settled.at.Sub(before.at).Seconds(), settled.cpu-before.cpu, settled.connections-before.connections)
+	fmt.Printf("%d nodes: settled after %.1f s, %.1f s of CPU time and %d TCP connections\n", size, seconds, used.cpuSeconds(), used.connections)
 	if err := timing.Sleep(ctx, calmDown); err != nil {
 		return err
 	}
@@ -109,46 +104,45 @@ func measure(ctx context.Context, f *fleet) error {
 // measureUsage reports what each node uses while a function runs. It returns the number of cores that all
 // processes use, including separate servers.
 func measureUsage(ctx context.Context, f *fleet, title string, during func(context.Context) error) (cores float64, err error) {
-	before, err := f.sample(ctx, 0)
+	used, seconds, err := f.observe(ctx, func() error { return during(ctx) })
 	if err != nil {
 		return 0, err
 	}
-	if err := during(ctx); err != nil {
+	nodeMemory, nodesErr := cpu.Memory(f.PIDs()...)
+	serverMemory, serversErr := cpu.Memory(f.serverPIDs...)
+	if err := errors.Join(nodesErr, serversErr); err != nil {
 		return 0, err
 	}
-	after, err := f.sample(ctx, 0)
-	if err != nil {
-		return 0, err
+	show := func(whose string, cpuTime time.Duration, memory int64) {
+		fmt.Printf("%s, %s: %.2f%% of a core and %d MiB\n", title, whose, 100*cpuTime.Seconds()/seconds, memory>>20)
 	}
-	seconds := after.at.Sub(before.at).Seconds()
-	cores = (after.cpu - before.cpu) / seconds
-	serverCores := (after.servers.cpu - before.servers.cpu) / seconds
-	fmt.Printf("%s, per node: %.2f%% of a core and %d MiB\n", title, 100*(cores-serverCores)/float64(f.size), (after.memory/f.size)>>20)
+	show("per node", used.nodes/time.Duration(f.size), nodeMemory/int64(f.size))
 	if f.kind == separate {
-		fmt.Printf("%s, all servers: %.2f%% of a core and %d MiB\n", title, 100*serverCores, after.servers.memory>>20)
+		show("all servers", used.servers, serverMemory)
 	}
-	fmt.Printf("%s, in all: %.2f%% of a core and %d MiB\n", title, 100*cores, (after.memory+after.servers.memory)>>20)
-	return cores, nil
+	show("in all", used.nodes+used.servers, nodeMemory+serverMemory)
+	return used.cpuSeconds() / seconds, nil
 }
 
 // measureJoin reports the CPU time that one more node costs the whole fleet, beyond what the idle nodes use anyway.
 func measureJoin(ctx context.Context, f *fleet, idleCores float64) error {
-	before, err := f.sample(ctx, joinTime)
+	if err := timing.Sleep(ctx, joinTime); err != nil {
+		return err
+	}
+	used, seconds, err := f.observe(ctx, func() error {
+		if err := f.grow(ctx, 1); err != nil {
+			return err
+		}
+		return timing.Sleep(ctx, joinTime)
+	})
 	if err != nil {
 		return err
 	}
-	if err := f.startNode(f.size); err != nil {
-		return err
-	}
-	f.size++
-	if err := f.awaitRing(ctx); err != nil {
-		return err
-	}
-	after, err := f.sample(ctx, joinTime)
+	deaths, err := f.deaths()
 	if err != nil {
 		return err
 	}
-	fmt.Printf("one more node: %.2f s of CPU time in all\n", after.cpu-before.cpu-idleCores*after.at.Sub(before.at).Seconds())
-	fmt.Printf("false deaths: %d\n", after.deaths)
+	fmt.Printf("one more node: %.2f s of CPU time in all\n", used.cpuSeconds()-idleCores*seconds)
+	fmt.Printf("false deaths: %d\n", deaths)
 	return nil
 }

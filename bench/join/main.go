@@ -15,7 +15,6 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/client"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
@@ -46,12 +45,13 @@ func measure(ctx context.Context, dir string, counters int) (time.Duration, erro
 	if err != nil {
 		return 0, err
 	}
-	file, err := testbed.Bed{Dir: dir}.WriteFile("rules.yaml", rules)
-	if err != nil {
+	bed := testbed.Bed{Dir: dir}
+	defer bed.Kill()
+	if err := bed.WriteFile("rules.yaml", rules); err != nil {
 		return 0, err
 	}
-	cluster := testbed.Cluster{Group: new(launch.Group), Command: launch.Serve(binary, "--rules", file, "--deadline", "250ms", "--memory", "1GiB")}
-	defer cluster.Group.Kill()
+	command := launch.Serve(binary, "--rules", bed.Path("rules.yaml"), "--deadline", "250ms", "--memory", "1GiB")
+	cluster := testbed.Cluster{Group: &bed.Group, Command: command}
 	if err := cluster.Grow(ctx, 2); err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func watchCounters(ctx context.Context, counters int, check func(key string) (li
 	errs := make([]error, 2)
 	senders.Run(ctx, len(errs), senders.Every(time.Millisecond), func(i int, isDue func() bool) {
 		for at := i; errs[i] == nil && isDue(); at += 7919 {
-			v, err := check(load.Name(at % counters))
+			v, err := check(traffic.KeyName(at % counters))
 			if err == nil && v.Source != limit.SourceFallback && v.Remaining > v.Limit-2 {
 				err = fmt.Errorf("a counter has forgotten that it was used before: %+v", v)
 			}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
 	"math/rand/v2"
 
 	"google.golang.org/grpc"
@@ -20,20 +19,22 @@ func startHTTP(ctx context.Context, s *side, w *workload) (err error) {
 	if err := s.startNodes(ctx, w); err != nil {
 		return err
 	}
-	s.addCallers(w, func() traffic.Checker {
-		conns := s.connectToNodes()
-		return func(key string) (traffic.Outcome, error) {
-			r, err := conns[rand.N(len(conns))].RoundTrip(checkRequest(key))
-			if err != nil {
-				return 0, err
-			}
-			return readVerdict(r)
-		}
-	})
+	s.addCallers(w, func() traffic.Checker { return httpChecker(s.connectToNodes(), checkRequest, readVerdict) })
 	if w.kind == manyKeys {
 		s.filler, err = s.newGoClient()
 	}
 	return err
+}
+
+// httpChecker sends each request on a random one of the connections.
+func httpChecker(conns []*traffic.Conn, request func(key string) []byte, read func(traffic.Response) (traffic.Outcome, error)) traffic.Checker {
+	return func(key string) (traffic.Outcome, error) {
+		r, err := conns[rand.N(len(conns))].RoundTrip(request(key))
+		if err != nil {
+			return 0, err
+		}
+		return read(r)
+	}
 }
 
 func (s *side) connectToNodes() (conns []*traffic.Conn) {
@@ -99,11 +100,7 @@ func startUnaryGRPC(ctx context.Context, s *side, w *workload) error {
 		if err != nil {
 			return err
 		}
-		s.cleanups = append(s.cleanups, func() {
-			if err := conn.Close(); err != nil {
-				log.Print(err)
-			}
-		})
+		s.cleanups = append(s.cleanups, func() { _ = conn.Close() })
 		nodes = append(nodes, pb.NewRateLimiterClient(conn))
 	}
 	check := func(key string) (traffic.Outcome, error) {

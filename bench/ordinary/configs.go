@@ -19,14 +19,18 @@ type addresses struct {
 // An edit replaces every match of a regular expression with literal text.
 type edit struct{ pattern, text string }
 
-// writeConfig writes an edited copy of a file in the repository's examples directory.
-func (s *side) writeConfig(name, example string, edits []edit) error {
-	text, err := editExample(example, edits)
+// A config is a file in the repository's examples directory, and the edits that a gateway's copy needs.
+type config struct {
+	example string
+	edits   func(addresses) []edit
+}
+
+func (c config) write(bed *testbed.Bed, at addresses) error {
+	text, err := editExample(c.example, c.edits(at))
 	if err != nil {
 		return err
 	}
-	_, err = s.bed().WriteFile(name, text)
-	return err
+	return bed.WriteFile(filepath.Base(c.example), text)
 }
 
 // editExample fails if an edit does not match, because the example would then be measured in another form.

@@ -7,10 +7,11 @@ import (
 	"strings"
 
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // programVersions returns the versions of the other programs that took part.
-func programVersions(ctx context.Context, tables []table) (versions []string) {
+func programVersions(ctx context.Context, tables []table) []string {
 	var programs []string
 	for _, t := range tables {
 		for _, s := range t.sides {
@@ -19,10 +20,7 @@ func programVersions(ctx context.Context, tables []table) (versions []string) {
 			}
 		}
 	}
-	for _, program := range programs {
-		versions = append(versions, cli.Version(ctx, program))
-	}
-	return versions
+	return each.Map(programs, func(program string) string { return cli.Version(ctx, program) })
 }
 
 // describe says how the figures were measured.

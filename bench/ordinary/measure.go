@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/ringlimit/ringlimit/bench/cpu"
+	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 )
 
@@ -20,7 +21,7 @@ func measure(ctx context.Context, opts *options, dir string, w *workload, sides 
 		defer s.stop()
 		s.tls = opts.tls
 		s.roundTrip = w.roundTrip
-		if s.dir, err = os.MkdirTemp(dir, s.name); err != nil {
+		if s.bed.Dir, err = os.MkdirTemp(dir, s.name); err != nil {
 			return err
 		}
 	}
@@ -101,12 +102,7 @@ func (s *side) allowedInMetrics(ctx context.Context) (checkCounts, error) {
 	if !s.hidesFallbacks {
 		return counts, nil
 	}
-	for _, n := range s.nodes {
-		metrics, err := n.Metrics(ctx)
-		if err != nil {
-			return nil, err
-		}
-		counts.add(metrics)
-	}
-	return counts, nil
+	metrics, err := testbed.Metrics(ctx, s.nodes)
+	counts.add(metrics)
+	return counts, err
 }

@@ -3,8 +3,8 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
@@ -20,38 +20,38 @@ func (s *side) startNodes(ctx context.Context, w *workload) error {
 	if w.kind == unreplicated {
 		rule += ", durability: none"
 	}
-	rules, err := s.bed().WriteFile("rules.yaml", "tiers: {default: [{"+rule+"}]}\n")
-	if err != nil {
-		return err
-	}
 	// All keys come from one address, so the per-IP backstop would deny most of a gateway's requests.
-	settings, err := s.bed().WriteFile("settings.yaml", `identity: {address_limit: "off"}`)
-	if err != nil {
+	const settings = `identity: {address_limit: "off"}`
+	return s.serve(ctx, "tiers: {default: [{"+rule+"}]}\n", settings)
+}
+
+// serve starts a cluster of `ringlimit serve` with the texts of a rule file and a settings file.
+func (s *side) serve(ctx context.Context, rules, settings string, flags ...string) error {
+	if err := errors.Join(s.bed.WriteFile("rules.yaml", rules), s.bed.WriteFile("settings.yaml", settings)); err != nil {
 		return err
 	}
-	return s.startCluster(ctx, launch.Serve(s.version.binary, "--rules", rules, "--config", settings))
+	flags = append(flags, "--rules", s.bed.Path("rules.yaml"), "--config", s.bed.Path("settings.yaml"))
+	return s.startCluster(ctx, launch.Serve(s.version.binary, flags...))
 }
 
 // startRateLimitService starts a cluster of `ringlimit ratelimit` with the workload's limit per minute.
 func (s *side) startRateLimitService(ctx context.Context, w *workload) error {
 	const text = "{domain: edge, descriptors: [{key: user, rate_limit: {unit: minute, requests_per_unit: %d}}]}\n"
-	variable, err := s.bed().WriteDomain(fmt.Sprintf(text, w.limit))
-	if err != nil {
+	if err := s.bed.WriteFile("limits/config/domain.yaml", fmt.Sprintf(text, w.limit)); err != nil {
 		return err
 	}
-	return s.startCluster(ctx, launch.RateLimit(s.version.binary, s.dir).With(variable))
+	return s.startCluster(ctx, launch.RateLimit(s.version.binary, s.bed.Dir).With("RUNTIME_SUBDIRECTORY=limits"))
 }
 
 // startCluster returns when every node has its partitions, and every partition has a replica.
 func (s *side) startCluster(ctx context.Context, command launch.Command) error {
 	if s.tls {
-		secret, err := s.bed().WriteFile("secret", rand.Text())
-		if err != nil {
+		if err := s.bed.WriteFile("secret", rand.Text()); err != nil {
 			return err
 		}
-		command = command.With("RINGLIMIT_SECRET_FILE=" + secret)
+		command = command.With("RINGLIMIT_SECRET_FILE=" + s.bed.Path("secret"))
 	}
-	cluster := testbed.Cluster{Group: &s.group, Command: command}
+	cluster := testbed.Cluster{Group: &s.bed.Group, Command: command}
 	for i := range nodeCount {
 		own, err := s.nodeVariables(i)
 		if err != nil {
@@ -70,7 +70,7 @@ func (s *side) startCluster(ctx context.Context, command launch.Command) error {
 func (s *side) nodeVariables(node int) ([]string, error) {
 	var env []string
 	if s.dataDirs {
-		env = append(env, "RINGLIMIT_DATA_DIR="+filepath.Join(s.dir, fmt.Sprint("data-", node)))
+		env = append(env, "RINGLIMIT_DATA_DIR="+s.bed.Path(fmt.Sprint("data-", node)))
 	}
 	if s.roundTrip == 0 {
 		return env, nil
@@ -88,7 +88,7 @@ func (s *side) nodeVariables(node int) ([]string, error) {
 // checkCounts has, for each rule, how many checks an owner allowed.
 type checkCounts map[string]int64
 
-// add adds the checks that a node received.
+// add adds the checks that nodes have received.
 func (c checkCounts) add(metrics promtext.Metrics) {
 	for rule, allowed := range metrics.Named("ringlimit_checks_total").With("verdict", "allowed").By("rule") {
 		for source, series := range allowed.By("source") {

@@ -4,11 +4,8 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	mathrand "math/rand/v2"
-	"net/http"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // The quotas of the production workload. No client reaches them.
@@ -38,35 +35,20 @@ func accountOf(key string) string { return key[:len(key)-1] }
 // startProduction starts nodes with TLS between them, an API token and data directories. The callers send each
 // check to /v1/authorize on a random node, as a gateway would.
 func startProduction(ctx context.Context, s *side, w *workload) error {
-	rules, err := s.bed().WriteFile("rules.yaml", fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), dailyQuota, monthlyQuota))
-	if err != nil {
-		return err
-	}
-	settings, err := s.bed().WriteFile("settings.yaml", productionSettings)
-	if err != nil {
-		return err
-	}
 	token := rand.Text() + rand.Text()
-	tokens, err := s.bed().WriteFile("tokens", token+" check\n")
-	if err != nil {
+	if err := s.bed.WriteFile("tokens", token+" check\n"); err != nil {
 		return err
 	}
 	s.tls = true
 	s.dataDirs = true
 	s.hidesFallbacks = true
-	command := launch.Serve(s.version.binary, "--config", settings, "--rules", rules, "--token-file", tokens)
-	if err := s.startCluster(ctx, command); err != nil {
+	rules := fmt.Sprintf(productionRules, w.limit, w.window.Seconds(), dailyQuota, monthlyQuota)
+	if err := s.serve(ctx, rules, productionSettings, "--token-file", s.bed.Path("tokens")); err != nil {
 		return err
 	}
+	request := func(key string) []byte { return authorizeRequest(token, key) }
 	s.addCallers(w, func() traffic.Checker {
-		conns := s.connectToNodes()
-		return func(key string) (traffic.Outcome, error) {
-			r, err := conns[mathrand.N(len(conns))].RoundTrip(authorizeRequest(token, key))
-			if err != nil {
-				return 0, err
-			}
-			return readAuthorization(r)
-		}
+		return httpChecker(s.connectToNodes(), request, traffic.Response.OutcomeByStatus)
 	})
 	return nil
 }
@@ -76,15 +58,4 @@ func authorizeRequest(token, key string) []byte {
 		"X-Forwarded-For: 192.0.2.1\r\nX-Original-Method: GET\r\nX-Original-URI: /orders/7\r\n" +
 		"X-API-Key: %s\r\nX-Account: %s\r\nUser-Agent: benchmark\r\nAccept: */*\r\n\r\n"
 	return fmt.Appendf(nil, format, token, key, accountOf(key))
-}
-
-// readAuthorization cannot tell whether an owner or on_failure allowed the request. The nodes' metrics can.
-func readAuthorization(r traffic.Response) (traffic.Outcome, error) {
-	switch r.Status {
-	case http.StatusOK:
-		return traffic.Allowed, nil
-	case http.StatusTooManyRequests:
-		return traffic.Denied, nil
-	}
-	return 0, fmt.Errorf("unexpected answer with status %d: %.200s", r.Status, r.Body)
 }

@@ -62,7 +62,7 @@ func startRedisWaiting(ctx context.Context, s *side, w *workload) error {
 }
 
 func (s *side) startRedis(ctx context.Context, flags ...string) (server *launch.Process, address string, err error) {
-	server, address, err = s.bed().StartRedis(ctx, s.needs.Name, flags...)
+	server, address, err = s.bed.StartRedis(ctx, flags...)
 	if err == nil {
 		s.servers = append(s.servers, server.PID())
 	}
@@ -98,16 +98,12 @@ func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, er
 		script = luabucket.WithQuotas
 		p.args = append(p.args, strconv.Itoa(dailyQuota), strconv.Itoa(monthlyQuota))
 	}
-	c := s.newConn(address)
-	err = c.Exchange(appendCommand(nil, "SCRIPT", "LOAD", script), func() (err error) {
-		p.hash, err = readReply(c.In)
-		return err
-	})
+	library := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: traffic.CallTimeout, MaxRetries: -1})
+	s.cleanups = append(s.cleanups, func() { _ = library.Close() })
+	p.hash, err = library.ScriptLoad(ctx, script).Result()
 	if err != nil {
 		return nil, err
 	}
-	library := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: traffic.CallTimeout, MaxRetries: -1})
-	s.cleanups = append(s.cleanups, func() { _ = library.Close() })
 	s.filler, err = p.pipelinedChecker(library)
 	return p, err
 }
@@ -162,7 +158,7 @@ func appendCommand(out []byte, args ...string) []byte {
 	return out
 }
 
-// readReply returns a number, a string of one line, or the first element of an array.
+// readReply returns a number, or the first element of an array.
 func readReply(in *bufio.Reader) (string, error) {
 	line, err := in.ReadString('\n')
 	if err != nil {
@@ -172,9 +168,6 @@ func readReply(in *bufio.Reader) (string, error) {
 	switch line[0] {
 	case '-':
 		return "", errors.New(value)
-	case '$':
-		line, err = in.ReadString('\n')
-		return strings.TrimSpace(line), err
 	case '*':
 		length, err := strconv.Atoi(value)
 		if err != nil {

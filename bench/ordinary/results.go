@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -39,14 +37,14 @@ func (r *results) validate() error {
 	return errors.Join(errs...)
 }
 
-// write prints the results as Markdown.
-func (r *results) write(w io.Writer) error {
-	var out bytes.Buffer
+// markdown returns the output of the run.
+func (r *results) markdown() string {
+	var out strings.Builder
 	fmt.Fprintf(&out, "%s\n", strings.Join(append([]string{r.machine}, r.versions...), ", "))
 	fmt.Fprintf(&out, "%s\n\n", r.opts.describe())
-	r.ratios().Append(&out)
+	fmt.Fprint(&out, r.ratios())
 	for _, t := range r.tables {
-		t.figures().Append(&out)
+		fmt.Fprint(&out, t.figures())
 		for _, note := range t.notes() {
 			fmt.Fprintf(&out, "%s\n\n", note)
 		}
@@ -54,8 +52,7 @@ func (r *results) write(w io.Writer) error {
 	for _, message := range slices.Compact(slices.Sorted(slices.Values(r.skipped))) {
 		fmt.Fprintf(&out, "%s\n\n", message)
 	}
-	_, err := out.WriteTo(w)
-	return err
+	return out.String()
 }
 
 // ratios divides the CPU time of each row's nodes by that of Redis, and by that of the baseline.

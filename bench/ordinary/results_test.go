@@ -33,13 +33,10 @@ func exampleResults() (*results, *side) {
 
 func expectOutput(t *testing.T, r *results, wanted ...string) {
 	t.Helper()
-	var out strings.Builder
-	if err := r.write(&out); err != nil {
-		t.Fatal(err)
-	}
+	out := r.markdown()
 	for _, want := range wanted {
-		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
-			t.Errorf("the output lacks %q:\n%s", want, &out)
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+			t.Errorf("the output lacks %q:\n%s", want, out)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/bench/load"
 )
 
 // Every setup starts its real processes, and enforces the workload's limit.
@@ -55,7 +54,7 @@ func testSetup(t *testing.T, s *side, k kind, limited bool) {
 			t.Skip(err)
 		}
 		t.Parallel()
-		s.dir = t.TempDir()
+		s.bed.Dir = t.TempDir()
 		defer s.stop()
 		if err := s.start(t.Context(), s, &workload{kind: k, limit: 3, window: 24 * time.Hour, callers: 1}); err != nil {
 			t.Fatal(err)
@@ -66,7 +65,7 @@ func testSetup(t *testing.T, s *side, k kind, limited bool) {
 		}
 		var got traffic.Tally
 		for range 7 { // more than twice the limit, because the rate limit service may start a new minute
-			got.Count(s.checkers[0](load.Name(0)))
+			got.Count(s.checkers[0](traffic.KeyName(0)))
 		}
 		if got.Allowed < 3 || got.Allowed+got.Denied != 7 || (got.Denied > 0) != limited {
 			t.Errorf("with a limit of 3: %v", got)

@@ -15,13 +15,12 @@ type side struct {
 	setup
 	version  *version // nil if the side has no ringlimit nodes
 	baseline *side    // the same setup with the other version, if there is one
-	dir      string   // for configuration files
 
 	tls       bool          // between the nodes
 	dataDirs  bool          // the nodes keep their counters on disk
 	roundTrip time.Duration // added between the servers
 
-	group    launch.Group
+	bed      testbed.Bed
 	servers  []int // the process IDs of the nodes or of Redis
 	gateways []int
 	nodes    []launch.Node
@@ -43,7 +42,7 @@ func (s *side) stop() {
 	for _, cleanup := range slices.Backward(s.cleanups) {
 		cleanup()
 	}
-	s.group.Kill()
+	s.bed.Kill()
 }
 
 // addCallers gives each caller of the workload its checker.
@@ -52,9 +51,6 @@ func (s *side) addCallers(w *workload, newChecker func() traffic.Checker) {
 		s.checkers = append(s.checkers, newChecker())
 	}
 }
-
-// bed starts the side's servers.
-func (s *side) bed() testbed.Bed { return testbed.Bed{Dir: s.dir, Group: &s.group} }
 
 func (s *side) usage() (u traffic.Usage, err error) {
 	if u.Server, err = cpu.Precise(s.servers...); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // A workload is traffic that several sides get in turns. Each workload has one table in the output.
@@ -132,11 +133,8 @@ func rowNames() (all []string) {
 	return all
 }
 
-func names(setups []setup) (all []string) {
-	for _, s := range setups {
-		all = append(all, s.name)
-	}
-	return all
+func names(setups []setup) []string {
+	return each.Map(setups, func(s setup) string { return s.name })
 }
 
 // saturated reports whether the callers check as fast as they can.

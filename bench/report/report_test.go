@@ -1,7 +1,6 @@
 package report
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -29,9 +28,8 @@ func TestTable(t *testing.T) {
 | Redis     |          |
 
 `
-	var b strings.Builder
-	if err := table.Write(&b); err != nil || b.String() != want {
-		t.Errorf("%v, got\n%s\nwant\n%s", err, b.String(), want)
+	if got := table.String(); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
 

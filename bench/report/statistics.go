@@ -24,14 +24,9 @@ func (f Figure) String() string {
 // Median returns the middle one of the values, one at least.
 func Median(values []float64) float64 { return FigureOf(values).Median }
 
-// A CostRatio compares the costs of two sides over all rounds.
-type CostRatio struct {
-	value  float64
-	margin float64 // two standard errors; NaN after a single round
-}
-
-// CostRatioOf divides the sums, because the divisor of a single round can be close to zero.
-func CostRatioOf(costs, divisors []float64) CostRatio {
+// CostRatio compares the costs of two sides over all rounds, ± two standard errors. It divides the sums, because the
+// divisor of a single round can be close to zero.
+func CostRatio(costs, divisors []float64) string {
 	value := Mean(costs) / Mean(divisors)
 	var squares float64
 	for round, cost := range costs {
@@ -40,14 +35,10 @@ func CostRatioOf(costs, divisors []float64) CostRatio {
 	}
 	rounds := float64(len(costs))
 	standardError := math.Sqrt(squares/(rounds-1)/rounds) / math.Abs(Mean(divisors))
-	return CostRatio{value, 2 * standardError}
-}
-
-func (r CostRatio) String() string {
-	if math.IsNaN(r.margin) || math.IsInf(r.margin, 0) {
-		return fmt.Sprintf("%.2f", r.value)
+	if math.IsNaN(standardError) || math.IsInf(standardError, 0) { // as after a single round
+		return fmt.Sprintf("%.2f", value)
 	}
-	return fmt.Sprintf("%.2f ± %.2f", r.value, r.margin)
+	return fmt.Sprintf("%.2f ± %.2f", value, 2*standardError)
 }
 
 // Mean returns the average of the values.

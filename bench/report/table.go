@@ -1,8 +1,6 @@
 package report
 
 import (
-	"bytes"
-	"io"
 	"strings"
 	"unicode/utf8"
 )
@@ -13,18 +11,10 @@ type Table struct {
 	Rows [][]string
 }
 
-// Write is like [Table.Append], for any writer.
-func (t Table) Write(w io.Writer) error {
-	var b bytes.Buffer
-	t.Append(&b)
-	_, err := b.WriteTo(w)
-	return err
-}
-
-// Append adds the table and an empty line, unless it has no rows. All columns but the first are aligned to the right.
-func (t Table) Append(b *bytes.Buffer) {
+// String returns the table and an empty line, or nothing if it has no rows. All columns but the first are aligned to the right.
+func (t Table) String() string {
 	if len(t.Rows) == 0 {
-		return
+		return ""
 	}
 	widths := make([]int, len(t.Head))
 	for _, row := range append([][]string{t.Head}, t.Rows...) {
@@ -37,6 +27,7 @@ func (t Table) Append(b *bytes.Buffer) {
 		rule[i] = strings.Repeat("-", max(2, width-1)) + ":"
 	}
 	rule[0] = strings.Repeat("-", max(3, widths[0]))
+	var b strings.Builder
 	for _, row := range append([][]string{t.Head, rule}, t.Rows...) {
 		for i, cell := range row {
 			pad := strings.Repeat(" ", max(0, widths[i]-utf8.RuneCountInString(cell)))
@@ -47,5 +38,5 @@ func (t Table) Append(b *bytes.Buffer) {
 		}
 		b.WriteString("|\n")
 	}
-	b.WriteString("\n")
+	return b.String() + "\n"
 }

@@ -67,7 +67,7 @@ func (s *side) usageWithSwitches() (traffic.Usage, error) {
 	if err != nil {
 		return u, err
 	}
-	u.Switches, err = cpu.Switches(s.bed.Group.PIDs()...)
+	u.Switches, err = cpu.Switches(s.bed.PIDs()...)
 	return u, err
 }
 

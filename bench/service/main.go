@@ -7,45 +7,29 @@ package main
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
-	"log"
 	"os"
-	"os/signal"
-	"syscall"
 
+	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 )
 
 func main() {
-	log.SetFlags(0)
-	opts, err := parseOptions(os.Args[1:], os.Stderr)
-	if errors.Is(err, flag.ErrHelp) {
-		return
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err = run(ctx, opts, os.Stdout)
-	stop()
-	if err != nil {
-		log.Fatal(err)
-	}
+	cli.Main(func(ctx context.Context) error {
+		opts, err := parseOptions(os.Args[1:], os.Stderr)
+		if err != nil {
+			return err
+		}
+		return cli.InTempDir(func(dir string) error { return run(ctx, opts, dir) })
+	})
 }
 
 // run measures the selected rows and writes the tables. If a service fails, the others still run.
-func run(ctx context.Context, opts *options, out io.Writer) error {
+func run(ctx context.Context, opts *options, dir string) error {
 	checkout, err := testbed.Checkout()
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "ringlimit-bench-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
 	w := workspace{checkout, dir}
 
 	r := &results{heading: opts.describe(ctx)}
@@ -64,6 +48,6 @@ func run(ctx context.Context, opts *options, out io.Writer) error {
 		r.idle, err = measureIdle(ctx, opts, w)
 		errs = append(errs, err)
 	}
-	errs = append(errs, r.write(out), r.validate())
-	return errors.Join(errs...)
+	_, err = fmt.Print(r.markdown())
+	return errors.Join(append(errs, err, r.validate())...)
 }

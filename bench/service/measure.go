@@ -5,11 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"math"
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
@@ -95,22 +93,14 @@ func (r row) measure(ctx context.Context, opts *options, sides []*side) ([]recor
 // newTurn returns the load of one round, which is the same for all sides.
 func (r row) newTurn(slice time.Duration) traffic.Turn {
 	turn := traffic.Turn{
-		Keys:      traffic.KeyRange{Count: clients},
-		Seed:      rand.Uint64(),
-		Rate:      r.rate,
-		Slice:     slice,
-		MaxChecks: math.MaxInt64,
-		Bursts:    r.bursts,
+		Keys:   traffic.KeyRange{Count: clients},
+		Seed:   rand.Uint64(),
+		Rate:   r.rate,
+		Slice:  slice,
+		Bursts: r.bursts,
 	}
 	if r.flood { // the lead-in uses up the client's limits
 		turn.Keys = traffic.KeyRange{First: clients, Count: 1}
 	}
 	return turn
-}
-
-func (s *side) startProfiles(ctx context.Context, opts *options, name string, round int, length time.Duration) (wait func() error) {
-	if s.limiter == ringlimitAsync {
-		name += "-async"
-	}
-	return testbed.StartProfiles(ctx, s.nodes, opts.profiles, name, round, length)
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
@@ -36,9 +35,10 @@ func (s *side) startEmbedded() error {
 		"RINGLIMIT_PEER=" + launch.AnyPort,
 	}
 	for i := range n {
+		name := fmt.Sprint("node-", i+1)
 		command := launch.Command{
 			Args: []string{s.workspace.built("embedded"), "--listen", listen[i], "--admin", admin[i]},
-			Env:  []string{"RINGLIMIT_NAME=" + nodeName(i), "RINGLIMIT_TRUSTED_PROXIES=127.0.0.1"},
+			Env:  []string{"RINGLIMIT_NAME=" + name, "RINGLIMIT_TRUSTED_PROXIES=127.0.0.1"},
 		}
 		if s.limiter == ringlimitAsync {
 			command.Args = append(command.Args, "--async")
@@ -49,7 +49,7 @@ func (s *side) startEmbedded() error {
 		if err := s.startReplica(command, listen[i]); err != nil {
 			return err
 		}
-		s.nodes = append(s.nodes, launch.Node{Process: s.replicas[i].Process, Name: nodeName(i), Admin: admin[i]})
+		s.nodes = append(s.nodes, launch.Node{Process: s.replicas[i].Process, Name: name, Admin: admin[i]})
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func (s *side) startNodeJS(ctx context.Context) error {
 		return err
 	}
 	command := launch.Command{
-		Args: []string{"node", s.workspace.built("node/bench/service.js"), "--redis", s.redis, "--nodes", strings.Join(nodes, ",")},
+		Args: []string{"node", s.workspace.built("node/bench/service.js"), "--redis", s.redis, "--nodes", nodes},
 		Env:  []string{"NODE_ENV=production", "NODE_PATH=" + s.workspace.source("sdk/node/node_modules")},
 	}
 	if s.limiter == ringlimitAsync {
@@ -79,9 +79,9 @@ func (s *side) startPython(ctx context.Context) error {
 	case redisReplica:
 		storage = "redis://" + s.redis
 	case ringlimit:
-		storage = "ringlimit://" + strings.Join(nodes, ",")
+		storage = "ringlimit://" + nodes
 	case ringlimitAsync:
-		storage = "ringlimit://" + strings.Join(nodes, ",") + "?durability=async"
+		storage = "ringlimit://" + nodes + "?durability=async"
 	}
 	app := fmt.Sprintf("service:create_app(%q)", storage)
 	command := launch.Command{
@@ -128,7 +128,7 @@ func (s *side) startReplicas(command launch.Command, addressFlag string) error {
 }
 
 func (s *side) startReplica(command launch.Command, address string) error {
-	process, err := s.bed.Group.Launch(command)
+	process, err := s.bed.Launch(command)
 	if err != nil {
 		return err
 	}

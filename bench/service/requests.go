@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,15 +48,10 @@ func (s *side) send(client string) (traffic.Outcome, error) {
 	conn := <-r.free
 	defer func() { r.free <- conn }()
 	response, err := conn.RoundTrip(request)
-	switch {
-	case err != nil:
+	if err != nil {
 		return 0, err
-	case response.Status == http.StatusOK:
-		return traffic.Allowed, nil
-	case response.Status == http.StatusTooManyRequests:
-		return traffic.Denied, nil
 	}
-	return 0, fmt.Errorf("unexpected answer with status %d: %.200q", response.Status, response.Body)
+	return response.OutcomeByStatus()
 }
 
 // orderRequest derives the client's address from the number in its name.

@@ -1,16 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
+	"strings"
 
 	"github.com/dustin/go-humanize"
 
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/bench/report"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 )
 
 // results are what a run has measured.
@@ -57,22 +57,21 @@ func (r *results) validate() error {
 	return errors.Join(errs...)
 }
 
-// write prints the results as Markdown.
-func (r *results) write(w io.Writer) error {
-	var out bytes.Buffer
+// markdown returns the output of the run.
+func (r *results) markdown() string {
+	var out strings.Builder
 	fmt.Fprintf(&out, "%s\n\n", r.heading)
-	r.summary().Append(&out)
-	r.idle.Append(&out)
+	fmt.Fprint(&out, r.summary())
+	fmt.Fprint(&out, r.idle)
 	for _, t := range r.tables {
-		t.figures().Append(&out)
+		fmt.Fprint(&out, t.figures())
 		for _, rec := range t.records {
 			if err := rec.tally.FirstError; err != nil {
 				fmt.Fprintf(&out, "%s, first failure: %v\n\n", rec.limiter, err)
 			}
 		}
 	}
-	_, err := out.WriteTo(w)
-	return err
+	return out.String()
 }
 
 func (r *results) summary() report.Table {
@@ -121,16 +120,13 @@ func (t table) figures() report.Table {
 }
 
 // values returns a figure for each round, or nil if the limiter did not take part.
-func (t table) values(l limiter, figure func(traffic.Sample) float64) (values []float64) {
+func (t table) values(l limiter, figure func(traffic.Sample) float64) []float64 {
 	for _, rec := range t.records {
-		if rec.limiter != l {
-			continue
-		}
-		for _, sample := range rec.samples {
-			values = append(values, figure(sample))
+		if rec.limiter == l {
+			return each.Map(rec.samples, figure)
 		}
 	}
-	return values
+	return nil
 }
 
 // added subtracts the service without a limiter round by round, because a slow round tends to affect all sides.
@@ -148,7 +144,7 @@ func (t table) cpuRatio(l, reference limiter) string {
 	if divisors == nil {
 		return ""
 	}
-	return report.CostRatioOf(t.added(l, cpuPerRequest), divisors).String()
+	return report.CostRatio(t.added(l, cpuPerRequest), divisors)
 }
 
 func cpuPerRequest(s traffic.Sample) float64     { return report.Micros(s.Server) / float64(s.Checks) }

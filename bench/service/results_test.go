@@ -28,18 +28,15 @@ func TestSummaryDividesTheSumsOfAddedCosts(t *testing.T) {
 		withCosts(ringlimitAsync, 35, 40, 45),
 		withCosts(redisReplica, 60, 60, 60),
 	}}}}
-	var out strings.Builder
-	if err := r.write(&out); err != nil {
-		t.Fatal(err)
-	}
-	got := strings.Join(strings.Fields(out.String()), " ")
+	out := r.markdown()
+	got := strings.Join(strings.Fields(out), " ")
 	for _, want := range []string{
 		"| Go | 130 µs | 3.25 ± 1.92 | | 1.00 ms | 0.40 ms |", // the median of the ratios would be 3
 		"| Go, `async` | 20.0 µs | 0.50 ± 0.00 |",
 		"| ringlimit | 150 µs | 130 µs | 100 | 1.20 ms |",
 	} {
 		if !strings.Contains(got, want) {
-			t.Errorf("the output lacks %q:\n%s", want, &out)
+			t.Errorf("the output lacks %q:\n%s", want, out)
 		}
 	}
 }

@@ -25,7 +25,7 @@ type side struct {
 }
 
 func newSide(svc service, l limiter, w workspace) *side {
-	return &side{service: svc, limiter: l, workspace: w, bed: testbed.Bed{Group: new(launch.Group)}}
+	return &side{service: svc, limiter: l, workspace: w}
 }
 
 // start returns when the side is ready for requests. Call stop even if it fails.
@@ -53,23 +53,17 @@ func (s *side) stop() {
 	for _, r := range s.replicas {
 		r.disconnect()
 	}
-	s.bed.Group.Kill()
+	s.bed.Kill()
 }
 
 // usage counts every process of the side as a server.
 func (s *side) usage() (u traffic.Usage, err error) {
-	u.Server, err = cpu.Precise(slices.Concat(s.bed.Group.PIDs(), s.workers)...)
+	u.Server, err = cpu.Precise(slices.Concat(s.bed.PIDs(), s.workers)...)
 	return u, err
 }
 
 // fallbacks returns how many checks on_failure has decided. The responses of the service do not show that.
-func (s *side) fallbacks(ctx context.Context) (total int64, err error) {
-	for _, n := range s.nodes {
-		metrics, err := n.Metrics(ctx)
-		if err != nil {
-			return 0, err
-		}
-		total += metrics.Named("ringlimit_checks_total").With("source", "fallback").Sum()
-	}
-	return total, nil
+func (s *side) fallbacks(ctx context.Context) (int64, error) {
+	metrics, err := testbed.Metrics(ctx, s.nodes)
+	return metrics.Named("ringlimit_checks_total").With("source", "fallback").Sum(), err
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/bench/service/internal/orders"
 )
 
@@ -27,12 +26,12 @@ func TestGoServiceLimitsEachClient(t *testing.T) {
 			}
 			var got traffic.Tally
 			for range 2 * orders.PerAddress {
-				got.Count(s.send(load.Name(0)))
+				got.Count(s.send(traffic.KeyName(0)))
 			}
 			if got.Allowed < orders.PerUser || got.Failed > 0 || (got.Denied == 0) != (l == noLimiter) {
 				t.Errorf("one client: %v", got)
 			}
-			if outcome, err := s.send(load.Name(1)); outcome != traffic.Allowed || err != nil {
+			if outcome, err := s.send(traffic.KeyName(1)); outcome != traffic.Allowed || err != nil {
 				t.Errorf("another client: %v, %v", outcome, err)
 			}
 		})

@@ -2,26 +2,21 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
+	"strings"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/ringlimit/ringlimit/bench/internal/testbed"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
 // startRedis starts a primary and a replica, and waits until writes reach the replica.
-func (s *side) startRedis(ctx context.Context) error {
-	program, err := testbed.Redis.Find()
-	if err != nil {
+func (s *side) startRedis(ctx context.Context) (err error) {
+	if _, s.redis, err = s.bed.StartRedis(ctx); err != nil {
 		return err
 	}
-	if _, s.redis, err = s.bed.StartRedis(ctx, program); err != nil {
-		return err
-	}
-	replica, _, err := s.bed.StartRedis(ctx, program, "--replicaof", "127.0.0.1", launch.Port(s.redis))
+	replica, _, err := s.bed.StartRedis(ctx, "--replicaof", "127.0.0.1", launch.Port(s.redis))
 	if err != nil {
 		return err
 	}
@@ -34,25 +29,16 @@ func (s *side) startRedis(ctx context.Context) error {
 	})
 }
 
-// startNodes starts three separate nodes if the side uses ringlimit, and returns their HTTP addresses.
-func (s *side) startNodes(ctx context.Context) (addresses []string, err error) {
+// startNodes starts three separate nodes if the side uses ringlimit, and returns their HTTP addresses, separated by commas.
+func (s *side) startNodes(ctx context.Context) (addresses string, err error) {
 	if !s.limiter.isRinglimit() {
-		return nil, nil
+		return "", nil
 	}
-	program, err := testbed.BuildRinglimit(ctx, s.workspace.dir) // does nothing if the program is up to date
+	cluster, err := s.bed.NewCluster(ctx, s.workspace.dir)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
-	command := launch.Serve(program).With("RINGLIMIT_SECRET=" + rand.Text())
-	for i := range 3 {
-		n, err := s.bed.Group.StartNode(ctx, command.With("RINGLIMIT_NAME="+nodeName(i)), s.nodes...)
-		if err != nil {
-			return nil, err
-		}
-		s.nodes = append(s.nodes, n)
-		addresses = append(addresses, n.HTTP)
-	}
-	return addresses, nil
+	err = cluster.Grow(ctx, 3)
+	s.nodes = cluster.Nodes
+	return strings.Join(each.Map(s.nodes, func(n launch.Node) string { return n.HTTP }), ","), err
 }
-
-func nodeName(i int) string { return fmt.Sprint("node-", i+1) }

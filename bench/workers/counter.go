@@ -3,44 +3,40 @@ package main
 import (
 	"io"
 	"log"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"path"
 	"strings"
-	"sync"
 	"sync/atomic"
 )
 
 // A requestCounter has a proxy before each server, and counts the requests with which clients ask for their turn.
 type requestCounter struct {
 	count   atomic.Int64
-	proxies []*http.Server
-	serving sync.WaitGroup
+	proxies []*httptest.Server
 }
 
 // standBefore returns the addresses of the proxies.
-func (c *requestCounter) standBefore(servers []string, p protocol) (addresses []string, err error) {
+func (c *requestCounter) standBefore(servers []string, p protocol) (addresses []string) {
 	var protocols http.Protocols
 	protocols.SetHTTP1(p == httpProtocol)
 	protocols.SetUnencryptedHTTP2(p == grpcProtocol)
 	silent := log.New(io.Discard, "", 0) // workers are killed with their requests open
 	for _, server := range servers {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
 		forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server})
 		forward.Transport = &http.Transport{Protocols: &protocols, MaxIdleConnsPerHost: 100}
 		forward.FlushInterval = -1
 		forward.ErrorLog = silent
-		proxy := &http.Server{Handler: c.counting(forward), Protocols: &protocols, ErrorLog: silent}
+		proxy := httptest.NewUnstartedServer(c.counting(forward))
+		proxy.Config.Protocols = &protocols
+		proxy.Config.ErrorLog = silent
+		proxy.Start()
 		c.proxies = append(c.proxies, proxy)
-		c.serving.Go(func() { _ = proxy.Serve(listener) })
-		addresses = append(addresses, listener.Addr().String())
+		addresses = append(addresses, proxy.Listener.Addr().String())
 	}
-	return addresses, nil
+	return addresses
 }
 
 func (c *requestCounter) counting(next http.Handler) http.Handler {
@@ -54,7 +50,7 @@ func (c *requestCounter) counting(next http.Handler) http.Handler {
 
 func (c *requestCounter) close() {
 	for _, proxy := range c.proxies {
-		_ = proxy.Close()
+		proxy.CloseClientConnections()
+		proxy.Close()
 	}
-	c.serving.Wait()
 }

@@ -10,7 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"log"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -18,7 +17,7 @@ import (
 	"github.com/ringlimit/ringlimit/bench/internal/cli"
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
 	"github.com/ringlimit/ringlimit/bench/report"
-	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
 
@@ -31,12 +30,9 @@ type options struct {
 
 func main() {
 	log.SetFlags(0)
-	var opts options
-	for _, s := range sides() {
-		opts.sides = append(opts.sides, s.name)
-	}
-	for _, s := range scenarios() {
-		opts.scenarios = append(opts.scenarios, s.name)
+	opts := options{
+		sides:     each.Map(sides(), func(s side) string { return s.name }),
+		scenarios: each.Map(scenarios(), func(s scenario) string { return s.name }),
 	}
 	flag.Func("sides", fmt.Sprint("the `sides` to measure, separated by commas; default ", opts.sides), cli.Subset(&opts.sides))
 	flag.Func("only", fmt.Sprint("the `scenarios` to run, separated by commas; default ", opts.scenarios), cli.Subset(&opts.scenarios))
@@ -57,14 +53,17 @@ func run(ctx context.Context, opts options, dir string) error {
 	chosenSides := slices.DeleteFunc(sides(), func(s side) bool { return !slices.Contains(opts.sides, s.name) })
 	chosenScenarios := slices.DeleteFunc(scenarios(), func(s scenario) bool { return !slices.Contains(opts.scenarios, s.name) })
 
-	bed := testbed.Bed{Dir: dir, Group: new(launch.Group)}
-	defer bed.Group.Kill()
-	stores := &stores{bed: bed}
+	checkout, err := testbed.Checkout()
+	if err != nil {
+		return err
+	}
+	stores := &stores{bed: testbed.Bed{Dir: dir}}
+	defer stores.bed.Kill()
 
 	var trials []*trial
 	for _, s := range chosenSides {
 		log.Print("starting the workers for ", s.title)
-		command, err := s.worker(ctx, dir)
+		command, err := s.worker(ctx, checkout, dir)
 		if err != nil {
 			return err
 		}
@@ -97,9 +96,8 @@ func run(ctx context.Context, opts options, dir string) error {
 		}
 	}
 
-	fmt.Printf("%s; %v\n\n", machine, longRun)
-	table := tableOf(chosenSides, chosenScenarios, trials)
-	errs := []error{table.Write(os.Stdout)}
+	_, err = fmt.Printf("%s; %v\n\n%v", machine, longRun, tableOf(chosenSides, chosenScenarios, trials))
+	errs := []error{err}
 	for _, t := range trials {
 		errs = append(errs, t.describe(t.failure))
 	}

@@ -20,7 +20,7 @@ type side struct {
 }
 
 // A workerBuilder returns a worker's command. It may build the program in dir.
-type workerBuilder func(ctx context.Context, dir string) (launch.Command, error)
+type workerBuilder func(ctx context.Context, checkout, dir string) (launch.Command, error)
 
 // A protocol is how a worker reaches its limits.
 type protocol int
@@ -48,17 +48,13 @@ func sides() []side {
 	}
 }
 
-func goWorker(context.Context, string) (launch.Command, error) {
+func goWorker(context.Context, string, string) (launch.Command, error) {
 	self, err := os.Executable()
 	return launch.Command{Args: []string{self, "--worker"}}, err
 }
 
 func nodeJSWorker(library string) workerBuilder {
-	return func(ctx context.Context, dir string) (launch.Command, error) {
-		checkout, err := testbed.Checkout()
-		if err != nil {
-			return launch.Command{}, err
-		}
+	return func(ctx context.Context, checkout, dir string) (launch.Command, error) {
 		built := filepath.Join(dir, "node")
 		command := launch.Command{
 			Args: []string{"node", filepath.Join(built, "bench/worker.js"), library},
@@ -72,11 +68,7 @@ func nodeJSWorker(library string) workerBuilder {
 }
 
 func pythonWorker(concurrency string) workerBuilder {
-	return func(ctx context.Context, _ string) (launch.Command, error) {
-		checkout, err := testbed.Checkout()
-		if err != nil {
-			return launch.Command{}, err
-		}
+	return func(ctx context.Context, checkout, _ string) (launch.Command, error) {
 		// The python3 in PATH may be a script that needs variables, and a worker inherits none.
 		python, err := exec.CommandContext(ctx, "python3", "-c", "import sys; print(sys.executable)").Output()
 		if err != nil {

@@ -2,12 +2,12 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"syscall"
 	"time"
 
 	"github.com/ringlimit/ringlimit/bench/internal/testbed"
+	"github.com/ringlimit/ringlimit/internal/collections/each"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
@@ -16,8 +16,7 @@ const clusterSize = 3
 
 // stores starts each server that keeps limits when the first trial needs it.
 type stores struct {
-	bed       testbed.Bed
-	ringlimit string // the program
+	bed testbed.Bed
 
 	redis  string
 	steady *testbed.Cluster
@@ -26,54 +25,41 @@ type stores struct {
 	moving *testbed.Cluster
 }
 
-func (s *stores) addresses(ctx context.Context, p protocol, hasHandoffs bool) (addresses []string, err error) {
+func (s *stores) addresses(ctx context.Context, p protocol, hasHandoffs bool) (_ []string, err error) {
 	if p == redisProtocol {
-		err := s.startRedis(ctx)
-		return []string{s.redis}, err
-	}
-	if s.ringlimit == "" {
-		s.ringlimit, err = testbed.BuildRinglimit(ctx, s.bed.Dir)
-		if err != nil {
-			return nil, err
+		if s.redis == "" {
+			_, s.redis, err = s.bed.StartRedis(ctx)
 		}
+		return []string{s.redis}, err
 	}
 	start := s.startSteady
 	if hasHandoffs {
 		start = s.startMoving
 	}
 	nodes, err := start(ctx)
-	for _, n := range nodes {
-		addresses = append(addresses, p.addressOf(n))
-	}
-	return addresses, err
+	return each.Map(nodes, p.addressOf), err
 }
 
-func (s *stores) startRedis(ctx context.Context) error {
-	if s.redis != "" {
-		return nil
-	}
-	program, err := testbed.Redis.Find()
-	if err != nil {
-		return err
-	}
-	_, s.redis, err = s.bed.StartRedis(ctx, program)
-	return err
-}
-
-func (s *stores) startSteady(ctx context.Context) ([]launch.Node, error) {
+func (s *stores) startSteady(ctx context.Context) (_ []launch.Node, err error) {
 	if s.steady != nil {
 		return s.steady.Nodes, nil
 	}
-	s.steady = s.newCluster()
-	err := s.steady.Grow(ctx, clusterSize)
+	s.steady, err = s.bed.NewCluster(ctx, s.bed.Dir)
+	if err != nil {
+		return nil, err
+	}
+	err = s.steady.Grow(ctx, clusterSize)
 	return s.steady.Nodes, err
 }
 
-func (s *stores) startMoving(ctx context.Context) ([]launch.Node, error) {
+func (s *stores) startMoving(ctx context.Context) (_ []launch.Node, err error) {
 	if s.moving != nil {
 		return s.moving.Nodes[1:], nil
 	}
-	s.moving = s.newCluster()
+	s.moving, err = s.bed.NewCluster(ctx, s.bed.Dir)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.moving.Add(ctx); err != nil {
 		return nil, err
 	}
@@ -97,10 +83,6 @@ func (s *stores) handOffUntil(ctx context.Context, end time.Time) error {
 		}
 	}
 	return nil
-}
-
-func (s *stores) newCluster() *testbed.Cluster {
-	return &testbed.Cluster{Group: s.bed.Group, Command: launch.Serve(s.ringlimit).With("RINGLIMIT_SECRET=" + rand.Text())}
 }
 
 // replaceFirst starts a node, and then stops the first node gracefully. The new node takes its place in the list.

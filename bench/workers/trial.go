@@ -36,10 +36,7 @@ func (t *trial) prepare(ctx context.Context, stores *stores, command launch.Comm
 		return err
 	}
 	if t.scenario.countsRequests && t.side.protocol != redisProtocol {
-		addresses, err = t.counter.standBefore(addresses, t.side.protocol)
-		if err != nil {
-			return err
-		}
+		addresses = t.counter.standBefore(addresses, t.side.protocol)
 	}
 	s := setup{
 		Servers:  strings.Join(addresses, ","),

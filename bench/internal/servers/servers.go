@@ -31,8 +31,8 @@ func List() string { return strings.Join(Addresses(), ",") }
 
 // A Cluster is three processes of "ringlimit serve" with the default settings.
 type Cluster struct {
+	launch.Group
 	binary, secret string
-	group          launch.Group
 	nodes          [Size]launch.Node
 }
 
@@ -58,7 +58,7 @@ func (c *Cluster) start(i int) error {
 	for seed := range Size {
 		command.Args = append(command.Args, "--join", host(seed)+":7703")
 	}
-	p, err := c.group.Launch(command.With("RINGLIMIT_SECRET=" + c.secret))
+	p, err := c.Launch(command.With("RINGLIMIT_SECRET=" + c.secret))
 	c.nodes[i] = launch.Node{Process: p, Name: fmt.Sprint("server-", i), HTTP: host(i) + ":7700", Admin: host(i) + ":7704"}
 	return err
 }
@@ -100,14 +100,3 @@ func (c *Cluster) restart(ctx context.Context, i int) error {
 	}
 	return c.settle(ctx)
 }
-
-// PIDs returns the IDs of the running servers.
-func (c *Cluster) PIDs() (pids []int) {
-	for _, n := range c.nodes {
-		pids = append(pids, n.PID())
-	}
-	return pids
-}
-
-// Kill ends the servers.
-func (c *Cluster) Kill() { c.group.Kill() }

@@ -2,9 +2,11 @@ package testbed
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
+	"github.com/ringlimit/ringlimit/internal/testkit/promtext"
 )
 
 // A Cluster has nodes that run the same command.
@@ -14,6 +16,16 @@ type Cluster struct {
 	Nodes   []launch.Node
 
 	started int
+}
+
+// NewCluster builds ringlimit into dir, unless it is up to date there. It returns an empty cluster whose nodes will have a
+// secret, and otherwise the default settings.
+func (b *Bed) NewCluster(ctx context.Context, dir string) (*Cluster, error) {
+	program, err := BuildRinglimit(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return &Cluster{Group: &b.Group, Command: launch.Serve(program).With("RINGLIMIT_SECRET=" + rand.Text())}, nil
 }
 
 // Add starts a node with some variables of its own, and waits until it is ready.
@@ -41,4 +53,16 @@ func (c *Cluster) Grow(ctx context.Context, count int) error {
 // Settle waits until every node has its partitions, and every partition has a replica.
 func (c *Cluster) Settle(ctx context.Context) error {
 	return launch.Settle(ctx, c.Nodes, len(c.Nodes), true)
+}
+
+// Metrics returns the series of all nodes.
+func Metrics(ctx context.Context, nodes []launch.Node) (all promtext.Metrics, err error) {
+	for _, n := range nodes {
+		metrics, err := n.Metrics(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, metrics...)
+	}
+	return all, nil
 }

@@ -38,30 +38,29 @@ func (p Program) Find() (string, error) {
 	return path, nil
 }
 
-// A Bed has the files and processes of one setup.
+// A Bed has the files and processes of one setup. Call Kill to end the processes.
 type Bed struct {
-	Dir   string
-	Group *launch.Group
+	launch.Group
+	Dir string
 }
 
-// WriteFile writes a file in the bed's directory, and returns its path.
-func (b Bed) WriteFile(name, text string) (string, error) {
-	path := filepath.Join(b.Dir, name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", err
+// Path returns the path of a file in the bed's directory.
+func (b *Bed) Path(name string) string { return filepath.Join(b.Dir, name) }
+
+// WriteFile writes a file in the bed's directory.
+func (b *Bed) WriteFile(name, text string) error {
+	if err := os.MkdirAll(filepath.Dir(b.Path(name)), 0o700); err != nil {
+		return err
 	}
-	return path, os.WriteFile(path, []byte(text), 0o600)
-}
-
-// WriteDomain writes a file of Envoy's rate limit service. It returns the variable that, together with
-// [launch.ServiceEnv] for the bed's directory, makes a service read the file.
-func (b Bed) WriteDomain(text string) (variable string, err error) {
-	_, err = b.WriteFile("limits/config/domain.yaml", text)
-	return "RUNTIME_SUBDIRECTORY=limits", err
+	return os.WriteFile(b.Path(name), []byte(text), 0o600)
 }
 
 // StartRedis starts a server that does not save its data, and waits until it listens.
-func (b Bed) StartRedis(ctx context.Context, program string, flags ...string) (server *launch.Process, address string, err error) {
+func (b *Bed) StartRedis(ctx context.Context, flags ...string) (server *launch.Process, address string, err error) {
+	program, err := Redis.Find()
+	if err != nil {
+		return nil, "", err
+	}
 	free, err := launch.FreeAddresses(1)
 	if err != nil {
 		return nil, "", err
@@ -70,7 +69,7 @@ func (b Bed) StartRedis(ctx context.Context, program string, flags ...string) (s
 	port := launch.Port(address)
 	args := []string{program, "--bind", "127.0.0.1", "--port", port, "--save", "", "--appendonly", "no",
 		"--dir", b.Dir, "--dbfilename", port + ".rdb", "--repl-diskless-sync-delay", "0"}
-	server, err = b.Group.Launch(launch.Command{Args: append(args, flags...)})
+	server, err = b.Launch(launch.Command{Args: append(args, flags...)})
 	if err != nil {
 		return nil, "", err
 	}
@@ -78,9 +77,9 @@ func (b Bed) StartRedis(ctx context.Context, program string, flags ...string) (s
 }
 
 // StartGateway starts a gateway with a configuration file in the bed's directory. It does not wait for the gateway.
-func (b Bed) StartGateway(gateway Program, config string) (*launch.Process, error) {
+func (b *Bed) StartGateway(gateway Program, config string) (*launch.Process, error) {
 	args := append([]string{gateway.Name}, gateway.args...)
-	return b.Group.Launch(launch.Command{Args: append(args, filepath.Join(b.Dir, config))})
+	return b.Launch(launch.Command{Args: append(args, b.Path(config))})
 }
 
 // Checkout looks for the repository in the working directory and its parents.

@@ -3,6 +3,7 @@ package traffic
 import (
 	"bufio"
 	"bytes"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -60,6 +61,17 @@ type Response struct {
 }
 
 func (r Response) Has(text string) bool { return bytes.Contains(r.Body, []byte(text)) }
+
+// OutcomeByStatus cannot tell whether an owner or on_failure allowed the request. The nodes' metrics can.
+func (r Response) OutcomeByStatus() (Outcome, error) {
+	switch r.Status {
+	case http.StatusOK:
+		return Allowed, nil
+	case http.StatusTooManyRequests:
+		return Denied, nil
+	}
+	return 0, fmt.Errorf("unexpected answer with status %d: %.200s", r.Status, r.Body)
+}
 
 // RoundTrip sends an HTTP/1.1 request.
 func (c *Conn) RoundTrip(request []byte) (r Response, err error) {

@@ -4,6 +4,7 @@ package traffic
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -12,7 +13,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/senders"
 	"github.com/ringlimit/ringlimit/internal/timing"
 )
@@ -32,14 +32,17 @@ type Turn struct {
 	Bursts    bool  // a key gets five checks in quick succession
 }
 
-// A KeyRange has the numbers of consecutive keys. See [load.Name].
+// A KeyRange has the numbers of consecutive keys. See [KeyName].
 type KeyRange struct{ First, Count int }
+
+// KeyName returns the key with a number.
+func KeyName(number int) string { return fmt.Sprintf("customer-%08d", number) }
 
 // Key returns the key of the turn's nth check.
 func (t Turn) Key(n int64) string {
 	if t.Evenly {
 		const stride = 7919 // a prime, so that the steps reach every key
-		return load.Name(t.Keys.First + int(n*stride%int64(t.Keys.Count)))
+		return KeyName(t.Keys.First + int(n*stride%int64(t.Keys.Count)))
 	}
 	if t.Bursts {
 		const length, overlapping = 5, 4
@@ -48,7 +51,7 @@ func (t Turn) Key(n int64) string {
 	}
 	var random rand.PCG
 	random.Seed(t.Seed, uint64(n))
-	return load.Name(t.Keys.First + int(random.Uint64()%uint64(t.Keys.Count)))
+	return KeyName(t.Keys.First + int(random.Uint64()%uint64(t.Keys.Count)))
 }
 
 // Run has one caller for each checker. The tally includes the lead-in.
@@ -158,7 +161,7 @@ func CheckEach(ctx context.Context, keys KeyRange, checkers []Checker) Tally {
 			if n >= keys.Count {
 				return
 			}
-			tallies[i].Count(checkers[i](load.Name(keys.First + n)))
+			tallies[i].Count(checkers[i](KeyName(keys.First + n)))
 		}
 	})
 	all := sum(tallies)

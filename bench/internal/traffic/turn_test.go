@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringlimit/ringlimit/bench/load"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 )
 
@@ -85,7 +84,7 @@ func TestCheckEach(t *testing.T) {
 	}
 	got := CheckEach(t.Context(), KeyRange{First: 7, Count: 3}, []Checker{record, record})
 	slices.Sort(keys)
-	if got != (Tally{Allowed: 3}) || !slices.Equal(keys, []string{load.Name(7), load.Name(8), load.Name(9)}) {
+	if got != (Tally{Allowed: 3}) || !slices.Equal(keys, []string{KeyName(7), KeyName(8), KeyName(9)}) {
 		t.Errorf("checked %v: %v", keys, got)
 	}
 

@@ -1,4 +1,4 @@
-package testbed
+package main
 
 import (
 	"context"
@@ -14,14 +14,17 @@ import (
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
 
-// StartProfiles saves CPU profiles of the nodes in dir/row, unless dir is empty. The returned function waits for the files.
-func StartProfiles(ctx context.Context, nodes []launch.Node, dir, row string, round int, length time.Duration) (wait func() error) {
+// startProfiles saves CPU profiles of the nodes, if the options ask for them. The returned function waits for the files.
+func (s *side) startProfiles(ctx context.Context, opts *options, row string, round int, length time.Duration) (wait func() error) {
 	var group errgroup.Group
-	if dir == "" {
+	if opts.profiles == "" {
 		return group.Wait
 	}
-	for _, n := range nodes {
-		file := filepath.Join(dir, row, fmt.Sprintf("%s.cpu.%d.pb.gz", n.Name, round))
+	if s.limiter == ringlimitAsync {
+		row += "-async"
+	}
+	for _, n := range s.nodes {
+		file := filepath.Join(opts.profiles, row, fmt.Sprintf("%s.cpu.%d.pb.gz", n.Name, round))
 		group.Go(func() error { return saveProfile(ctx, n, file, length) })
 	}
 	return group.Wait
