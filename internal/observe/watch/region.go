@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/status"
 )
@@ -13,15 +14,22 @@ func mergeRegion(nodes []status.Node) *status.Region {
 	var all status.Region
 	var links []status.Link
 	for _, n := range nodes {
-		if r := n.Region; r != nil {
-			all.Name, all.Borrowing = cmp.Or(all.Name, r.Name), all.Borrowing+r.Borrowing
-			links, all.WaitsFor = append(links, r.Links...), append(all.WaitsFor, r.WaitsFor...)
+		r := n.Region
+		if r == nil {
+			continue
+		}
+		all.Name, all.Borrowing = cmp.Or(all.Name, r.Name), all.Borrowing+r.Borrowing
+		links, all.WaitsFor = append(links, r.Links...), append(all.WaitsFor, r.WaitsFor...)
+		for _, d := range r.Disagreements {
+			if !slices.Contains(all.Disagreements, d) {
+				all.Disagreements = append(all.Disagreements, d)
+			}
 		}
 	}
 	if all.Name == "" {
 		return nil
 	}
-	all.Disagreements = mergeDisagreements(nodes)
+	slices.SortStableFunc(all.Disagreements, func(a, b status.Disagreement) int { return cmp.Compare(a.Region, b.Region) })
 	slices.Sort(all.WaitsFor)
 	all.WaitsFor = slices.Compact(all.WaitsFor)
 	worst := fold(links, func(l status.Link) string { return l.Region }, worseLink)
@@ -56,5 +64,21 @@ func (f *findings) ofRegion() {
 	if waitsFor := f.Region.WaitsFor; len(waitsFor) > 0 {
 		f.add(status.Warning, fmt.Sprintf("The updated region list has not reached: %.200s", listed(waitsFor)),
 			"Until it does, part of each global limit is unavailable. Give all regions the same list, or mark a dead region with gone: true.")
+	}
+}
+
+func (f *findings) ofDisagreements() {
+	const noLimit = "no such rule with scope: global"
+	for _, d := range f.Region.Disagreements {
+		advice := "Rules do not replicate between regions. Give both regions the same rule; until then, they cannot share this limit."
+		kind, name, named := strings.Cut(d.Entity, "/")
+		owner := fmt.Sprintf("%s %q", kind, name)
+		if !named {
+			owner = "a client"
+			advice += " To see which client it is, run ringlimit status in " + d.Region + "."
+		}
+		text := fmt.Sprintf("Regions disagree about the rule %q of %s: %s has %s, but %s has %s",
+			d.Rule, owner, f.Region.Name, cmp.Or(d.Here, noLimit), d.Region, cmp.Or(d.There, noLimit))
+		f.add(status.Warning, text, advice)
 	}
 }

@@ -12,31 +12,24 @@ import (
 	"github.com/ringlimit/ringlimit/limit"
 )
 
-// ruleActivity is what all nodes report about one rule.
-type ruleActivity struct {
-	counts                       status.Counts
-	refused, near, shadowRefused [][]byte // sketches of clients
-	numbers                      []UsedNumbers
-}
-
-func (a *ruleActivity) add(rule string, r *Report) {
-	a.counts = sum(a.counts, r.Rules[rule])
-	a.refused = append(a.refused, r.Refused.Distinct[rule])
-	a.shadowRefused = append(a.shadowRefused, r.Refused.ShadowDistinct[rule])
-	a.near = append(a.near, r.Near.Distinct[rule])
-	if name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/"); isInCode {
-		a.numbers = append(a.numbers, r.Numbers[name]...)
+// addClients fills in what all nodes report about the clients of a rule.
+func addClients(rule *status.Rule, reports []*Report) {
+	var refused, near, shadowRefused [][]byte // sketches
+	var numbers []UsedNumbers
+	for _, r := range reports {
+		refused = append(refused, r.Refused.Distinct[rule.Rule])
+		shadowRefused = append(shadowRefused, r.Refused.ShadowDistinct[rule.Rule])
+		near = append(near, r.Near.Distinct[rule.Rule])
+		if name, ok := strings.CutPrefix(rule.Rule, limit.CallerTier+"/"); ok {
+			numbers = append(numbers, r.Numbers[name]...)
+		}
 	}
-}
-
-func (a *ruleActivity) fill(rule *status.Rule) {
-	rule.Counts = a.counts
-	rule.RefusedClients = countDistinct(a.refused)
-	rule.ShadowClients = countDistinct(a.shadowRefused)
-	either := countDistinct(slices.Concat(a.refused, a.near))
-	rule.NearClients = max(0, min(either-rule.RefusedClients, countDistinct(a.near))) // all three are estimates
-	if len(a.numbers) > 0 {
-		rule.Raise = &status.RaiseForEveryone{Numbers: mostCommon(a.numbers)}
+	rule.RefusedClients = countDistinct(refused)
+	rule.ShadowClients = countDistinct(shadowRefused)
+	either := countDistinct(slices.Concat(refused, near))
+	rule.NearClients = max(0, min(either-rule.RefusedClients, countDistinct(near))) // all three are estimates
+	if len(numbers) > 0 {
+		rule.Raise = &status.RaiseForEveryone{Numbers: mostCommon(numbers)}
 	}
 }
 
@@ -52,13 +45,10 @@ func (s *Survey) rules() []status.Rule {
 		}
 	}
 	for name := range counts {
-		var activity ruleActivity
-		for _, r := range reports {
-			activity.add(name, r)
-		}
 		rule := all[name]
 		rule.Rule = name
-		activity.fill(&rule)
+		rule.Counts = counts[name]
+		addClients(&rule, reports)
 		all[name] = rule
 	}
 	return first(all, mostRules, deniesMost)
