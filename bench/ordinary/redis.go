@@ -11,7 +11,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/ringlimit/ringlimit/bench/internal/luabucket"
 	"github.com/ringlimit/ringlimit/bench/internal/traffic"
 	"github.com/ringlimit/ringlimit/internal/testkit/launch"
 )
@@ -91,11 +90,12 @@ func (s *side) startPrimary(ctx context.Context, w *workload) (*redisPrimary, er
 	if err != nil {
 		return nil, err
 	}
-	window, refill := luabucket.Args(w.limit, w.window)
-	p := &redisPrimary{address: address, args: []string{window, refill}, quotas: w.kind == production}
-	script := luabucket.Script
+	window := w.window.Microseconds()
+	refill := strconv.FormatFloat(float64(window)/float64(w.limit), 'f', -1, 64)
+	p := &redisPrimary{address: address, args: []string{fmt.Sprint(window), refill}, quotas: w.kind == production}
+	script := bucketScript
 	if p.quotas {
-		script = luabucket.WithQuotas
+		script = quotaScript
 		p.args = append(p.args, strconv.Itoa(dailyQuota), strconv.Itoa(monthlyQuota))
 	}
 	library := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: traffic.CallTimeout, MaxRetries: -1})

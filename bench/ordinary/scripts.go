@@ -1,15 +1,10 @@
-// Package luabucket has the token bucket that Redis runs in the benchmarks.
-package luabucket
+package main
 
-import (
-	"strconv"
-	"time"
-)
-
-// Script takes one token from the bucket KEYS[1]. It returns whether it did (1 or 0), the tokens that
+// bucketScript takes one token from the bucket KEYS[1]. It returns whether it did (1 or 0), the tokens that
 // remain, and the microseconds to wait. It does the least that such a script can, one GET and one SET:
-// a bucket is a single string that says when it will be full again, and that expires then.
-const Script = `
+// a bucket is a single string that says when it will be full again, and that expires then. The arguments are
+// the window and the time to refill one token, in microseconds.
+const bucketScript = `
 local t = redis.call('TIME')
 local now = t[1] * 1000000 + t[2]
 local full = tonumber(redis.call('GET', KEYS[1]) or now)
@@ -23,16 +18,10 @@ redis.call('SET', KEYS[1], string.format('%.3f', after), 'PX', math.ceil((after 
 return {1, math.floor((window - (after - now)) / each), 0}
 `
 
-// Args returns the two arguments of Script: the window and the time to refill one token, in microseconds.
-func Args(limit int64, window time.Duration) (windowArg, refillArg string) {
-	micros := float64(window.Microseconds())
-	return strconv.FormatFloat(micros, 'f', -1, 64), strconv.FormatFloat(micros/float64(limit), 'f', -1, 64)
-}
-
-// WithQuotas takes one token from the bucket KEYS[1] as Script does, and counts the request in the quotas KEYS[2]
-// and KEYS[3]. It changes all three or none. After the arguments of Script come the limits of the quotas, which
+// quotaScript takes one token from the bucket KEYS[1] as bucketScript does, and counts the request in the quotas KEYS[2]
+// and KEYS[3]. It changes all three or none. After the arguments of bucketScript come the limits of the quotas, which
 // last for a day and for 30 days from their first request.
-const WithQuotas = `
+const quotaScript = `
 local t = redis.call('TIME')
 local now = t[1] * 1000000 + t[2]
 local full = math.max(now, tonumber(redis.call('GET', KEYS[1]) or now))
