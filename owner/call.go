@@ -1,6 +1,7 @@
 package owner
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/zeebo/xxh3"
@@ -9,7 +10,6 @@ import (
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/transport/batch"
 	"github.com/ringlimit/ringlimit/limit"
-	"github.com/ringlimit/ringlimit/owner/callkind"
 )
 
 // Call is a charge and where its counter lies.
@@ -43,42 +43,6 @@ type Call struct {
 	Check CheckID
 	// Claim, unless it is nil, makes a Take or a Peek the call of a waiter. It is valid only during the call.
 	Claim *Claim
-}
-
-// Kind returns what the call asks for. It follows from the fields, so a call that changes its Mode changes its kind.
-//
-// Every check calls it, so it is kept small enough to be inlined.
-func (c *Call) Kind() callkind.Kind {
-	if c.Look {
-		if c.Step > TallyTake {
-			return callkind.Correction
-		}
-		return callkind.Look
-	}
-	switch c.Mode {
-	case algorithm.Take:
-		switch c.Hold.Kind {
-		case algorithm.NoHold:
-			return callkind.Check
-		case algorithm.Resumed:
-			return callkind.Resume
-		}
-		return callkind.Reserve
-	case algorithm.Refund:
-		if c.Hold.Kind != algorithm.NoHold {
-			return callkind.RefundReport
-		}
-		if c.Cost == limit.MaxCost {
-			return callkind.Reset
-		}
-		return callkind.Refund
-	case algorithm.Settle:
-		if c.Age > 0 {
-			return callkind.ChargeReport
-		}
-		return callkind.Settle
-	}
-	return callkind.Peek
 }
 
 // wantsQuota reports whether the call is a Take or its first step.
@@ -162,6 +126,11 @@ func (b Inbox) Answer(frame uint64, i int, r Result) {
 // ID is a counter's identity: a hash of its name. Two counters among 10⁹ share
 // one with odds of 10⁻²¹.
 type ID struct{ Hi, Lo uint64 }
+
+// Compare orders IDs.
+func (id ID) Compare(other ID) int {
+	return cmp.Or(cmp.Compare(id.Hi, other.Hi), cmp.Compare(id.Lo, other.Lo))
+}
 
 // Seed is what the nodes of a cluster hash names by. Without it a client could choose keys that
 // all fall on one node: the hash itself is public.

@@ -2,7 +2,7 @@ package owner
 
 import "slices"
 
-// Cursor is a place in the order of a partition's counters. The zero Cursor is
+// Cursor is a position in the order of a partition's counters. The zero Cursor is
 // the beginning.
 type Cursor uint64
 
@@ -48,14 +48,14 @@ func (t *Table) Export(p int, now int64, from Cursor, most int) (entries []Entry
 // exportChunk is Export for a caller that has the partition to itself.
 func (t *Table) exportChunk(pt *partition, now int64, from Cursor, most int) (entries []Entry, next Cursor, done bool) {
 	entries = make([]Entry, 0, max(0, min(most, pt.used)))
-	looked, stamps := 0, 0
+	seen, stamps := 0, 0
 	lo, done := pt.walk(uint64(from), func(seg *segment, s *slot) bool {
 		if e, used := t.exportWithEnded(pt, now, seg, s); used {
 			entries = append(entries, e)
 			stamps += e.stamps()
 		}
-		looked++
-		return looked < most && stamps < exportStamps
+		seen++
+		return seen < most && stamps < exportStamps
 	})
 	return entries, Cursor(lo), done
 }
@@ -86,7 +86,7 @@ func (t *Table) export(p *partition, now int64, seg *segment, s *slot) (e Entry,
 		state = withHeld(rule, state, now, held)
 	}
 	mark := p.mark(s.id, now)
-	tallied := TalliesOf(t).unreported(p, now, s.id)
+	tallied := t.tallies().unreported(p, now, s.id)
 	total := t.total(p, s, now)
 	if rule.FreshAt(state) <= now && mark.Gone(now) && tallied == 0 && !total.Exists() {
 		return Entry{}, false

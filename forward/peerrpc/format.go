@@ -87,7 +87,7 @@ func (r *record) maxSize() int {
 	return size
 }
 
-// holdBytes is the kind, the holder and the serial.
+// holdBytes is the kind, the requester and the serial.
 const holdBytes = 1 + 8 + 8
 
 func appendRecord(b []byte, r *record) []byte {
@@ -123,7 +123,7 @@ func appendRecord(b []byte, r *record) []byte {
 		b = binary.AppendUvarint(b, uint64(r.window))
 	}
 	if r.hold.Kind != algorithm.NoHold {
-		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Holder)
+		b = binary.LittleEndian.AppendUint64(append(b, byte(r.hold.Kind)), r.hold.Requester)
 		b = binary.LittleEndian.AppendUint64(b, r.hold.Serial)
 	}
 	b = binary.AppendUvarint(b, uint64(len(r.name)))
@@ -173,7 +173,7 @@ func cutRecord(b []byte, r *record) (rest []byte, err error) {
 		if len(b) < holdBytes || b[0] == 0 {
 			return nil, errBadFrame
 		}
-		r.hold = algorithm.HoldRef{Kind: algorithm.HoldKind(b[0]), Holder: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
+		r.hold = algorithm.HoldRef{Kind: algorithm.HoldKind(b[0]), Requester: binary.LittleEndian.Uint64(b[1:]), Serial: binary.LittleEndian.Uint64(b[9:])}
 		b = b[holdBytes:]
 	}
 	if r.name, b, err = cutBytes(b, maxName); err != nil {
@@ -224,21 +224,16 @@ var errParked = errors.New("the call waits for its partition")
 const maxHint = 256 // bytes in a node's name
 
 // kinds is the error table: which outcome stands for which error.
-func kinds() [6]struct {
+var kinds = [...]struct {
 	outcome outcome
 	err     error
-} {
-	return [...]struct {
-		outcome outcome
-		err     error
-	}{
-		{later, owner.ErrLater}, // first, for it is frequent
-		{unknownRule, forward.ErrUnknownRule},
-		{full, owner.ErrFull},
-		{rejected, forward.ErrRejected},
-		{overloaded, forward.ErrOverloaded},
-		{parked, errParked},
-	}
+}{
+	{later, owner.ErrLater}, // first, for it is frequent
+	{unknownRule, forward.ErrUnknownRule},
+	{full, owner.ErrFull},
+	{rejected, forward.ErrRejected},
+	{overloaded, forward.ErrOverloaded},
+	{parked, errParked},
 }
 
 // appendResult writes what was decided.
@@ -273,7 +268,7 @@ func appendVerdict(b []byte, v *limit.Verdict) []byte {
 // appendError writes an error of the table; one that is not in it is a
 // rejection.
 func appendError(b []byte, err error) []byte {
-	for _, k := range kinds() {
+	for _, k := range kinds {
 		if errors.Is(err, k.err) {
 			return append(b, byte(k.outcome))
 		}
@@ -306,7 +301,7 @@ func cutAnswer(b []byte, a *answer) (rest []byte, err error) {
 	case notMine:
 		return cutNotMine(b[1:], a)
 	default:
-		for _, k := range kinds() {
+		for _, k := range kinds {
 			if k.outcome == s {
 				a.Err = k.err
 				return b[1:], nil
@@ -328,15 +323,13 @@ func cutVerdict(b []byte, s outcome, v *limit.Verdict) (rest []byte, err error) 
 	}
 	for _, field := range fields {
 		var n uint64
-		if n, b, err = cutUvarint(b); err != nil || n > uint64(maxDuration) {
+		if n, b, err = cutUvarint(b); err != nil || n > math.MaxInt64 {
 			return nil, errBadFrame
 		}
 		*field = int64(n)
 	}
 	return b, nil
 }
-
-const maxDuration = time.Duration(1<<63 - 1)
 
 func cutNotMine(b []byte, a *answer) (rest []byte, err error) {
 	hint, b, err := cutBytes(b, maxHint)

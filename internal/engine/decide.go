@@ -11,6 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/requests/refundable"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,7 +20,7 @@ import (
 // interface has to be on the heap, so it is pooled here, and a local check allocates nothing.
 type scratch struct {
 	terms    Terms
-	matches  rules.Matches
+	matches  match.Matches
 	call     [1]owner.Call    // for a request with one limit
 	calls    []owner.Call     // for a request with several limits
 	limits   []limit.Verdict  // spare capacity for the verdicts of several limits
@@ -114,9 +115,9 @@ func (e *Engine) decide(ctx context.Context, set *rules.Set, req *limit.Request,
 // chargeNothing changes the terms for a request that costs 0, and reports whether it is now only a peek. A free
 // reservation still needs its concurrency slots.
 func (s *scratch) chargeNothing() (isPeek bool) {
-	isSlots := func(w rules.Winner) bool { return w.Rule.Algorithm == limit.Concurrency }
+	isSlots := func(w match.Winner) bool { return w.Rule.Algorithm == limit.Concurrency }
 	if s.terms.Reservation != nil && slices.ContainsFunc(s.matches.Winners, isSlots) {
-		s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w rules.Winner) bool { return !isSlots(w) })
+		s.matches.Winners = slices.DeleteFunc(s.matches.Winners, func(w match.Winner) bool { return !isSlots(w) })
 		return false
 	}
 	s.terms.Mode = algorithm.Peek
@@ -125,7 +126,7 @@ func (s *scratch) chargeNothing() (isPeek bool) {
 }
 
 // match validates req and finds its limits. It replaces a key that needs a hash.
-func (e *Engine) match(set *rules.Set, req *limit.Request, m *rules.Matches) error {
+func (e *Engine) match(set *rules.Set, req *limit.Request, m *match.Matches) error {
 	if err := e.failed(); err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func (e *Engine) ask(ctx context.Context, s *scratch) error {
 	call, v := &s.call[0], &s.verdict[0]
 	call.LocalOnly = s.terms.LocalOnly
 	s.terms.fill(&call.Charge, w)
-	e.useRegionShare(call)
+	e.useRegionPart(call)
 	var err error
 	if call.Hold.Kind == algorithm.NoHold {
 		err = e.cfg.Counters.Decide(ctx, call, v)
@@ -224,11 +225,11 @@ func (e *Engine) askAll(ctx context.Context, s *scratch) error {
 }
 
 // askCounters writes the verdict of each winner to limits.
-func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Winner, terms *Terms, limits []limit.Verdict) error {
+func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []match.Winner, terms *Terms, limits []limit.Verdict) error {
 	calls, refused := AppendCalls(s.calls, winners, terms)
 	s.calls = calls
 	for i := range calls {
-		e.useRegionShare(&calls[i])
+		e.useRegionPart(&calls[i])
 	}
 	answers := limits[len(limits)-len(calls):]
 	var err error
@@ -246,14 +247,14 @@ func (e *Engine) askCounters(ctx context.Context, s *scratch, winners []rules.Wi
 	return nil
 }
 
-// useRegionShare replaces a global limit by this region's share of it.
-func (e *Engine) useRegionShare(call *owner.Call) {
-	if call.Rule.Scope == limit.ScopeGlobal && e.cfg.RegionShare != nil {
-		call.Rule = e.cfg.RegionShare(call.Rule)
+// useRegionPart replaces a global limit by this region's part of it.
+func (e *Engine) useRegionPart(call *owner.Call) {
+	if call.Rule.Scope == limit.ScopeGlobal && e.cfg.RegionPart != nil {
+		call.Rule = e.cfg.RegionPart(call.Rule)
 	}
 }
 
-// showWholeLimit undoes useRegionShare in a verdict, so that clients see the rule as it was written.
+// showWholeLimit undoes useRegionPart in a verdict, so that clients see the rule as it was written.
 func showWholeLimit(v *limit.Verdict) {
 	if v.Rule.Scope == limit.ScopeGlobal {
 		v.Rule = algorithm.RuleOf(v.Rule).Whole().Public()

@@ -20,10 +20,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/rules"
-	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -62,10 +62,10 @@ type Config struct {
 	Counters Counters
 	Holds    *hold.Registry
 
-	// Now returns the time in Unix nanoseconds; the default is the system's clock. Keeper keeps holds between
+	// Now returns the time in Unix nanoseconds; the default is the system's clock. HoldStore keeps holds between
 	// two calls of Envoy, and only CheckDescriptors needs it.
-	Now    func() int64
-	Keeper Keeper
+	Now       func() int64
+	HoldStore HoldStore
 
 	// Namer hashes secret keys. If it is nil, clients are counted by their keys. Otherwise NamerReady
 	// must report whether the Namer has the cluster's hash key yet.
@@ -75,12 +75,15 @@ type Config struct {
 	// HidesKey reports whether the counter is known to have a hidden key. It may be nil.
 	HidesKey func(counter []byte) bool
 
-	// RegionShare returns this region's share of a global limit. If it is nil, the whole limit applies.
-	RegionShare func(*algorithm.Rule) *algorithm.Rule
+	// RegionPart returns this region's part of a global limit. If it is nil, the whole limit applies.
+	RegionPart func(*algorithm.Rule) *algorithm.Rule
 
 	// Recall answers a call if its counter is known to deny it; see forward.Router. Only Recall and
 	// RecallDescriptors need it.
 	Recall func(call *owner.Call, stale bool, v *limit.Verdict) bool
+
+	// Explain returns the JSON list of the rules that could apply to a request. Only CheckExplained and ExplainJSON need it.
+	Explain func(set *rules.Set, req *limit.Request, now time.Time) ([]byte, error)
 
 	// Open keeps the open requests of waiters. Other nodes' wake-ups must reach it. It may be nil if there are no other nodes.
 	Open *OpenRequests
@@ -95,7 +98,7 @@ type Config struct {
 
 	// Recorder lists the clients that are refused or near their limits, under the names that Privacy gives them.
 	Recorder *watch.Recorder
-	Privacy  usage.Privacy
+	Privacy  privacy.Policy
 	// Denials remembers the denials that a lookup cannot find by the names of counters. It may be nil.
 	Denials *search.Denials
 	// Aliases saves the clients and the labels that stores send. It may be nil.

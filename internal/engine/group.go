@@ -10,6 +10,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/wait"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
@@ -31,7 +32,7 @@ type refusal struct {
 
 // A member is one counter of a group.
 type member struct {
-	rules.Winner
+	match.Winner
 	check *limit.Request
 	// take is the call that charges or holds the cost. It is a Peek if the check only peeks.
 	take owner.Call
@@ -102,7 +103,7 @@ func (e *Engine) addCheck(g *group, set *rules.Set, check *costedCheck, fallsBac
 	return nil
 }
 
-func (e *Engine) refuseMissing(g *group, w *rules.Winner, mode algorithm.Mode) {
+func (e *Engine) refuseMissing(g *group, w *match.Winner, mode algorithm.Mode) {
 	if w.Rule.Shadow {
 		return
 	}
@@ -124,7 +125,7 @@ func (g *group) add(m member) error {
 	return nil
 }
 
-func (e *Engine) newMember(w rules.Winner, check *costedCheck, fallsBack bool) member {
+func (e *Engine) newMember(w match.Winner, check *costedCheck, fallsBack bool) member {
 	req := &check.Request
 	m := member{Winner: w, check: req, countsCost: check.countsCost}
 	m.fallsBack = fallsBack || w.Rule.OnFailure == limit.FailAllow || w.Rule.Shadow
@@ -134,7 +135,7 @@ func (e *Engine) newMember(w rules.Winner, check *costedCheck, fallsBack bool) m
 	}
 	terms.fill(&m.take.Charge, &w)
 	m.isFree = req.Cost == free.Cost && (w.Rule.Algorithm != limit.Concurrency || !check.isHeld)
-	e.useRegionShare(&m.take)
+	e.useRegionPart(&m.take)
 	if m.take.Hold.Kind == algorithm.Guess {
 		m.take.Cost = max(min(m.take.Cost, m.take.Rule.Capacity()), 1) // a guess is no reason to refuse a call for good
 		m.take.Hold.Kind = algorithm.Exact                             // what remains is not enough
@@ -163,7 +164,7 @@ func (m *member) canDelay() bool { return !m.isFree && !m.Rule.Shadow }
 
 func (m *member) isTaken() bool { return !m.isFree && m.take.Mode == algorithm.Take }
 
-// claims reports whether the member stands in its counter's line.
+// claims reports whether the member leaves a claim on its counter.
 func (m *member) claims() bool { return m.isTaken() && !m.Rule.Shadow }
 
 // show gives a verdict of the member's counter the rule as it was written.

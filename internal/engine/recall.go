@@ -8,7 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/requests/free"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -31,7 +31,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 	if set.HasLists() && e.decideListed(set, &req, s, &v) {
 		return v, true
 	}
-	enforced := slices.ContainsFunc(s.matches.Winners, func(w rules.Winner) bool { return !w.Rule.Shadow })
+	enforced := slices.ContainsFunc(s.matches.Winners, func(w match.Winner) bool { return !w.Rule.Shadow })
 	if !enforced && shed {
 		return limit.Verdict{Allowed: true}, true
 	}
@@ -55,7 +55,7 @@ func (e *Engine) Recall(req limit.Request, shed bool) (v limit.Verdict, ok bool)
 }
 
 // recallDenials returns the limits in s.matches that are known to deny the request, and their verdicts.
-func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, limits []limit.Verdict) {
+func (e *Engine) recallDenials(s *scratch, shed bool) (denying []match.Winner, limits []limit.Verdict) {
 	for i := range s.matches.Winners {
 		w := &s.matches.Winners[i]
 		if w.Rule.Shadow || w.Missing != "" {
@@ -65,8 +65,8 @@ func (e *Engine) recallDenials(s *scratch, shed bool) (denying []rules.Winner, l
 		s.terms.fill(&charge, w)
 		v, denied := e.recallCharge(s, charge, shed)
 		if block, ok := w.Block(); ok {
-			look := algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: algorithm.Peek}
-			b, blocked := e.recallCharge(s, look, shed)
+			peek := algorithm.Charge{Counter: block.Counter, Rule: block.Rule, Cost: 1, Mode: algorithm.Peek}
+			b, blocked := e.recallCharge(s, peek, shed)
 			if blocked {
 				denial := limit.Verdict{Rule: w.Rule.Public(), Reason: limit.Blocked, Source: b.Source, Limit: w.Rule.Capacity(), RetryAfter: b.RetryAfter}
 				v = blockedVerdict(denial, v)
@@ -88,7 +88,7 @@ func (e *Engine) recallCharge(s *scratch, charge algorithm.Charge, stale bool) (
 	call, v := &s.call[0], &s.verdict[0]
 	*call = owner.Call{Charge: charge}
 	*v = limit.Verdict{}
-	e.useRegionShare(call)
+	e.useRegionPart(call)
 	if !e.cfg.Recall(call, stale, v) {
 		return limit.Verdict{}, false
 	}
@@ -105,11 +105,8 @@ func (e *Engine) RecallDescriptors(req *descriptor.Request, shed bool) (descript
 	s := e.scratch.Get().(*scratch)
 	defer e.release(s)
 	set := e.cfg.Rules.Set()
-	if set.Lists().HasBans() {
-		resp, banned := e.denyBanned(set, req, s)
-		if banned {
-			return resp, true
-		}
+	if resp, ok := e.denyBanned(set, req, s); ok {
+		return resp, true
 	}
 	if req.Shadow {
 		return descriptor.Response{}, false

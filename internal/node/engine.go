@@ -3,11 +3,14 @@ package node
 import (
 	"context"
 
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/engine"
 	"github.com/ringlimit/ringlimit/internal/hold"
 	"github.com/ringlimit/ringlimit/internal/node/merging"
+	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -18,23 +21,24 @@ import (
 // newEngine connects an engine to a cluster.
 func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 	return engine.New(engine.Config{
-		Rules:       n.rules,
-		Counters:    n.router,
-		Recall:      n.router.Recall,
-		Holds:       n.holds.Holder.Registry(),
-		Now:         n.clock.Now,
-		Keeper:      n.holds.Envoy,
-		Namer:       n.namer,
-		NamerReady:  cluster.HasNamingKey,
-		HidesKey:    n.hidesKey,
-		RegionShare: n.regions.Part,
-		Open:        &n.openRequests,
-		Metrics:     n.metrics,
-		Tracer:      n.cfg.Tracer,
-		Recorder:    n.recorder,
-		Denials:     &n.gatherer.Denials,
-		Aliases:     &n.gatherer.Aliases,
-		Privacy:     usage.Privacy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
+		Rules:      n.rules,
+		Counters:   n.router,
+		Recall:     n.router.Recall,
+		Holds:      n.holds.Holder.Registry(),
+		Now:        n.clock.Now,
+		HoldStore:  n.holds.Envoy,
+		Namer:      n.namer,
+		NamerReady: cluster.HasNamingKey,
+		HidesKey:   n.hidesKey,
+		RegionPart: n.regions.Part,
+		Explain:    explain.JSON[*rules.Set],
+		Open:       &n.openRequests,
+		Metrics:    n.metrics,
+		Tracer:     n.cfg.Tracer,
+		Recorder:   n.recorder,
+		Denials:    &n.gatherer.Denials,
+		Aliases:    &n.gatherer.Aliases,
+		Privacy:    privacy.Policy{Names: n.cfg.Names, Hide: n.showValue, LogClients: n.cfg.LogClients},
 
 		NoCallerLimits: n.cfg.NoCallerLimits,
 	})
@@ -42,7 +46,7 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 
 // newView connects a view of the usage to a node that has its engine.
 func newView(n *Node) *usage.View {
-	cfg := n.ViewConfig()
+	cfg := usage.Config{ViewConfig: n.ViewConfig()}
 	if n.cfg.LimitsInCode { // other instances may have checked them
 		cfg.HasCallerLimits = func() bool { return true }
 	}
@@ -57,7 +61,7 @@ func newView(n *Node) *usage.View {
 	cfg.Raise = n.Raise
 	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
 	cfg.Cluster = &usage.Cluster{
-		ReceiptOf:    func(counter []byte) []byte { return n.table.ReceiptName(n.seed.ID(counter)) },
+		ReceiptOf:    func(counter []byte) []byte { return n.table.PaymentsName(n.seed.ID(counter)) },
 		Forget:       n.forgetEverywhere,
 		ResetRegions: n.regions.Reset,
 		NoteReset:    n.noteReset,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -19,7 +19,7 @@ func (v *View) resetDescriptors(ctx context.Context, domain string, descriptors 
 	var limits []tierLimit
 	for _, c := range counters {
 		if resettable(c.Rule) {
-			limits = append(limits, tierLimit{Winner: rules.Winner{Counter: c.Counter, Rule: c.Rule}})
+			limits = append(limits, tierLimit{Winner: match.Winner{Counter: c.Counter, Rule: c.Rule}})
 		}
 	}
 	rows, err := v.readRows(ctx, limits)
@@ -41,7 +41,7 @@ func (v *View) InspectDescriptor(ctx context.Context, domain, text string) (leas
 		c.Mode = algorithm.Peek
 		c.Cost = 1
 		peeked := make([]limit.Verdict, 1)
-		if err := v.cfg.Counters.DecideAll(ctx, []owner.Call{{Charge: c}}, peeked); err != nil {
+		if err := v.cfg.Counters.DecideAll(ctx, storedCalls([]owner.Call{{Charge: c}}), peeked); err != nil {
 			return limit.Verdict{}, nil, err
 		}
 		if counter == nil || peeked[0].Remaining < least.Remaining {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringlimit/ringlimit/internal/customer/clientname"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/status"
@@ -63,7 +63,7 @@ func onlySentNetwork(set *rules.Set, rows []row) string {
 		if !r.envoy.isShared || set.Domain(r.envoy.domain).HasKey(descriptor.AddressKey) {
 			return ""
 		}
-		network, _ := clientname.Network(r.envoy.client.Value)
+		network, _ := customer.Network(r.envoy.client.Value)
 		if network.Bits() > narrowest.Bits() {
 			narrowest = network
 		}
@@ -87,7 +87,7 @@ func (v *View) clientOfDescriptors(set *rules.Set, name string, rows []row) stat
 	if i < 0 {
 		return status.Subject{}
 	}
-	p := lastClient(set.Domain(rows[i].envoy.domain), rows[i].envoy.pairs)
+	p := set.Domain(rows[i].envoy.domain).NarrowestClient(rows[i].envoy.pairs)
 	if p.IsAccount() {
 		return v.accountNamed(p.Value)
 	}
@@ -106,17 +106,4 @@ func (v *View) accountNamed(name string) status.Subject {
 		return status.Subject{}
 	}
 	return status.Subject{Kind: status.AccountSubject, Name: name}
-}
-
-// lastClient returns the pair that names a descriptor's client most narrowly, such as the user in an organization. A
-// key goes before an account, and both go before an address. The result is the zero Pair if the descriptor names no client.
-func lastClient(domain *descriptor.Domain, pairs []descriptor.Pair) (client descriptor.Pair) {
-	for _, p := range pairs {
-		hasKey := client.Key != "" && !client.IsAddress()
-		isWider := p.IsAddress() || p.IsAccount() && !client.IsAccount()
-		if domain.NamesClient(p) && (!isWider || !hasKey) {
-			client = p
-		}
-	}
-	return client
 }

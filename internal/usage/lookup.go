@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
+	"github.com/ringlimit/ringlimit/internal/customer/privacy"
 	"github.com/ringlimit/ringlimit/internal/observe/watch"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/limit"
 )
@@ -67,7 +68,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	if !client.exempt {
 		found.Omitted = omittedRules(set, client, !f.isIncomplete())
 	}
-	sort.SliceStable(client.rows, func(i, j int) bool { return dryRunsLast(client.rows[i], client.rows[j]) < 0 })
+	putDryRunsLast(client.rows)
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
 	showWideNetwork(&found, &req)
@@ -76,7 +77,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	v.addActions(&found, set, client.rows)
 	v.addRaisesForEveryone(&found)
 	found.Known = client.hasCounters || isKnown(&found, &client.plan)
-	if _, isAccount := rules.CustomerOf(set, rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
+	if _, isAccount := set.DescribeCustomer(rules.EntityName{Kind: rules.AccountEntity, Name: req.Key}); isAccount {
 		found.Also = []status.Subject{{Kind: status.AccountSubject, Name: req.Key}}
 	}
 	return found, nil
@@ -101,7 +102,7 @@ func hasUsage(found *status.Lookup) bool {
 func addTerms(found *status.Lookup, p *plan) {
 	found.BillingDay = p.client.BillingDay
 	found.AccountBillingDay = p.account.BillingDay
-	add := func(of status.Subject, customer *rules.Customer) {
+	add := func(of status.Subject, customer *match.Description) {
 		for _, o := range customer.Overrides() {
 			found.Overrides = append(found.Overrides, status.Override{Of: of, Rule: o.Rule, Limit: o.Limit, Text: o.Text, Until: o.Until})
 		}
@@ -157,7 +158,7 @@ func (v *View) clientLimit(r *row, routePattern string) status.ClientLimit {
 	l := status.ClientLimit{
 		Rule: rule.FullName(), Name: r.name(), Origin: r.origin(), Own: rule.Tier == "", RoutePattern: routePattern,
 		Shadow: rule.Shadow, Shared: r.Shared, State: r.state(), Limit: r.Limit, Tier: r.Tier, OfAccount: r.winner.OfAccount(),
-		Subject: subjectOfValues(r.winner.Counter.Values()), Terms: watch.Describe(r.shownRule()),
+		Subject: privacy.SubjectOf(r.winner.Counter.Values()), Terms: watch.Describe(r.shownRule()),
 	}
 	if r.isBlockTimer() {
 		l.Terms = "a block that the application has set"
@@ -207,7 +208,7 @@ func patternsOf(set *rules.Set, req *limit.Request) routePatterns {
 }
 
 // of returns the pattern of the winner's rule.
-func (p routePatterns) of(w *rules.Winner) string {
+func (p routePatterns) of(w *match.Winner) string {
 	of := rules.EntityName{Kind: rules.TierEntity, Name: w.Rule.Tier}
 	if w.Rule.Tier == "" {
 		of = rules.EntityName{Kind: rules.ClientEntity, Name: p.client}

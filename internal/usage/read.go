@@ -2,10 +2,9 @@ package usage
 
 import (
 	"context"
-	"slices"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
-	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
 )
@@ -74,7 +73,7 @@ func (v *View) readOverdrafts(ctx context.Context, rows []row) error {
 
 // peekCall returns a call that only looks at the counter. No lease answers a peek, and the deny cache
 // answers only for a block.
-func (v *View) peekCall(w *rules.Winner) owner.Call {
+func (v *View) peekCall(w *match.Winner) owner.Call {
 	call := owner.Call{Charge: algorithm.Charge{Counter: w.Counter, Rule: w.Rule, Mode: algorithm.Peek, Cost: unitsPerRequest(w), Window: w.Rule.Length}}
 	v.useRegionShare(&call)
 	if call.Rule.IsPart() {
@@ -86,7 +85,7 @@ func (v *View) peekCall(w *rules.Winner) owner.Call {
 // peekAll returns the verdict of each call, with the call's rule.
 func (v *View) peekAll(ctx context.Context, calls []owner.Call) (verdicts []limit.Verdict, err error) {
 	verdicts = make([]limit.Verdict, len(calls))
-	v.cfg.Counters.DecideEach(ctx, slices.Clone(calls), func(i int, verdict *limit.Verdict, failure error) {
+	v.cfg.Counters.DecideEach(ctx, storedCalls(calls), func(i int, verdict *limit.Verdict, failure error) {
 		if failure != nil {
 			err = failure
 			return

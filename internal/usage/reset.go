@@ -5,21 +5,23 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/front/backend"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
 // countersOf returns the counters of the rows, those of their CORS preflights, and the blocks of both.
 func countersOf(rows []row) (counters []algorithm.Charge) {
-	var winners, preflights []rules.Winner
+	var winners, preflights []match.Winner
 	for _, r := range rows {
 		winners = append(winners, r.winner)
 		if r.mayCountPreflightsSeparately() {
 			name := r.winner.Counter.AppendPreflight(nil)
-			preflights = append(preflights, rules.Winner{Counter: name, Rule: rules.PreflightRule(r.winner.Rule)})
+			preflights = append(preflights, match.Winner{Counter: name, Rule: match.PreflightRule(r.winner.Rule)})
 		}
 	}
 	winners = append(winners, preflights...)
@@ -39,7 +41,7 @@ func countersOf(rows []row) (counters []algorithm.Charge) {
 // If a reset left that counter full, the customer's browser could still not send requests.
 func (r *row) mayCountPreflightsSeparately() bool {
 	rule := r.winner.Rule
-	return r.envoy == nil && !rule.Quiet && !rule.PerAddress && r.winner.Sharing() == rules.NotShared
+	return r.envoy == nil && !rule.Quiet && !rule.PerAddress && r.winner.Sharing() == match.NotShared
 }
 
 // Reset empties the counters of the client that req describes, under all its names: those of req.Route, or
@@ -133,4 +135,28 @@ func describeReset(result *limit.ResetResult, rows []row) {
 // needsReset reports whether the counter has charges or a block, or may have them.
 func (r *row) needsReset() bool {
 	return r.unanswered || r.total() > r.InUse || !r.BlockedUntil.IsZero()
+}
+
+// mayMeanLimitInCode reports whether a reset may be meant for a limit in code that the request does not describe. Only
+// a search finds the counters of such a limit. A program that has only rules is spared that cost.
+func (v *View) mayMeanLimitInCode(set *rules.Set, req limit.Request, rule string) bool {
+	if req.Key == "" || req.Limit != nil || req.Route != "" || req.Tier != "" {
+		return false
+	}
+	names := ruleNames(set, req)
+	if rule != "" {
+		return !slices.Contains(names, rule)
+	}
+	return len(names) == 0 || v.cfg.HasCallerLimits != nil && v.cfg.HasCallerLimits()
+}
+
+// ruleNames returns the names of the rules that the client has in any tier, whether or not they apply to req.
+func ruleNames(set *rules.Set, req limit.Request) (names []string) {
+	for _, req.Tier = range append([]string{""}, set.Tiers()...) {
+		x, _ := explain.Request(set, &req) // the reset refuses an invalid request when it matches it
+		for _, c := range x.Rules {
+			names = appendNew(names, c.Name)
+		}
+	}
+	return names
 }

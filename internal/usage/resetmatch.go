@@ -6,14 +6,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/ringlimit/ringlimit/front"
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/requests"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
@@ -78,7 +81,7 @@ func openRules(set *rules.Set, account limit.Request) (names []string) {
 		x, _ := explain.Request(set, &account) // the callers refuse an invalid request when they match it
 		for _, c := range x.Rules {
 			isAccountRule := slices.Contains(c.By, counter.ByAccount) && !slices.Contains(c.By, counter.ByClient)
-			if isAccountRule && !c.Unlimited && rules.Lacks(&c.Rule, &account) != "" {
+			if isAccountRule && !c.Unlimited && match.Lacks(&c.Rule, &account) != "" {
 				names = append(names, c.Name)
 			}
 		}
@@ -155,9 +158,9 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 	var namedTiers []string
 	matches := make([]matchFunc, len(names))
 	for i, req := range names {
-		match := oncePerTier(req, v.matchCounters)
-		matches[i] = match
-		if _, err := match(set, &req); err != nil {
+		find := oncePerTier(req, v.matchCounters)
+		matches[i] = find
+		if _, err := find(set, &req); err != nil {
 			return nil, err
 		}
 		if err := v.checkNamer(&req); err != nil {
@@ -166,14 +169,14 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		counters := v.countersOf(set, &req, f)
 		var tiers []string
 		if searches {
-			tiers = lastTiers(set, req, counters, match)
+			tiers = lastTiers(set, req, counters, find)
 		}
 		if len(tiers) > 0 {
 			namedTiers = append(namedTiers, tiers[0])
 		}
-		found.addTier(set, inFirstTier(req, tiers), counters, "", match)
+		found.addTier(set, inFirstTier(req, tiers), counters, "", find)
 		if req.Tier == "" && req.Route == "" {
-			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w rules.Winner) bool { return !resettable(w.Rule) }), "")
+			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w match.Winner) bool { return !resettable(w.Rule) }), "")
 		}
 	}
 	for i, req := range names {
@@ -193,19 +196,19 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 }
 
 // matchCounters returns the limits of req.Route, or of all routes if it is empty, whose counters can be reset.
-func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]rules.Winner, error) {
+func (v *View) matchCounters(set *rules.Set, req *limit.Request) ([]match.Winner, error) {
 	if err := requests.ValidateQuery(req); err != nil {
 		return nil, err
 	}
-	match := set.Match
+	find := set.Match
 	if req.Route == "" {
-		match = set.MatchAll
+		find = set.MatchAll
 	}
 	m := v.cfg.NewMatches()
-	if err := match(req, &m); err != nil {
+	if err := find(req, &m); err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(m.Winners, func(w rules.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
+	return slices.DeleteFunc(m.Winners, func(w match.Winner) bool { return w.Counter == nil || !resettable(w.Rule) }), nil
 }
 
 // resettable reports whether a rule's counters have charges. A concurrency limit has only holds, which
@@ -239,9 +242,84 @@ func onlyRule(rows []row, rule string) ([]row, error) {
 func withoutShared(rows []row, hasRoute bool) []row {
 	shared := map[string]bool{}
 	for _, r := range rows {
-		if s := r.winner.Sharing(); s == rules.SharedByEveryone || s == rules.SharedByRoute && !hasRoute {
+		if s := r.winner.Sharing(); s == match.SharedByEveryone || s == match.SharedByRoute && !hasRoute {
 			shared[r.winner.Rule.FullName()] = true
 		}
 	}
 	return slices.DeleteFunc(rows, func(r row) bool { return shared[r.winner.Rule.FullName()] })
+}
+
+// maxIdleResets is the most idle counters that one reset empties. Each counter costs a call to its owner and a
+// place in every node's record of recent resets, and a rule file may have a thousand tiers.
+const maxIdleResets = 64
+
+// isIdleInOtherTier reports whether the counter is outside the request's own tier and its owner has seen no usage.
+// A global limit is never idle, because it may have usage in other regions.
+func (r *row) isIdleInOtherTier() bool {
+	return r.Tier != "" && !r.unanswered && !r.isUsed() && r.winner.Rule.Scope != limit.ScopeGlobal
+}
+
+// resetTargets are the rows of the counters that a reset empties.
+type resetTargets struct {
+	active []row
+	// idle counters are emptied because on_failure may have allowed requests that are not yet reported.
+	// They appear neither in the result nor in the log.
+	idle []row
+	// missed is the error to return after the reset, if the search for counters was cut short.
+	missed error
+	banned bool // the list blocked denies the client, even after the reset
+
+	hidesKey bool // the client's key may be a credential
+}
+
+// splitIdle divides the selected rows into the active rows and at most maxIdleResets idle rows. It drops an
+// idle row if another row in read shows usage on the same counter, because tiers may share a counter under
+// different windows.
+func splitIdle(selected, read []row) (targets resetTargets) {
+	skip := map[string]bool{}
+	for _, r := range read {
+		if r.isUsed() || r.unanswered {
+			skip[string(r.winner.Counter)] = true
+		}
+	}
+	for _, r := range selected {
+		if !r.isIdleInOtherTier() {
+			targets.active = append(targets.active, r)
+			skip[string(r.winner.Counter)] = true
+		}
+	}
+	for _, r := range selected {
+		counter := string(r.winner.Counter)
+		if !skip[counter] && len(targets.idle) < maxIdleResets {
+			targets.idle = append(targets.idle, r)
+			skip[counter] = true
+		}
+	}
+	return targets
+}
+
+var errPlainCounterUnanswered = front.NewProblem(http.StatusServiceUnavailable, "",
+	"the owner of a counter did not answer, so the reset may be incomplete; it is safe to retry")
+
+// withoutPlainKey drops the counters that have the key in their names, unless the client has usage under that name.
+// The owner of a counter stores each reset under the counter's name, so resetting an unused counter would write an
+// API key to disk that the nodes otherwise know only by its hash.
+func (t resetTargets) withoutPlainKey(set *rules.Set, key string) resetTargets {
+	if set.Names() != rules.HashedNames || set.Keys().Stored(key) == key {
+		return t
+	}
+	isPlain := func(r row) bool { return r.winner.Counter.Values().Client == key }
+	if slices.ContainsFunc(t.active, func(r row) bool { return isPlain(r) && !r.unanswered && r.isUsed() }) {
+		return t
+	}
+	// A client that is counted by its hash sends its key as a secret, so it has no usage under the key itself.
+	isCountedByHash := slices.ContainsFunc(t.active, func(r row) bool {
+		return r.winner.Counter.Values().Client == set.Keys().Stored(key) && !r.unanswered && r.isUsed()
+	})
+	if !isCountedByHash && slices.ContainsFunc(t.active, func(r row) bool { return isPlain(r) && r.unanswered }) {
+		t.missed = cmp.Or(t.missed, error(errPlainCounterUnanswered))
+	}
+	t.active = slices.DeleteFunc(t.active, isPlain)
+	t.idle = slices.DeleteFunc(t.idle, isPlain)
+	return t
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/algorithm"
 	"github.com/ringlimit/ringlimit/internal/counter"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/usage/listing"
 	"github.com/ringlimit/ringlimit/internal/usage/search"
@@ -28,17 +29,7 @@ func storedCharges(counters ...algorithm.Charge) (stored []algorithm.Charge) {
 	return stored
 }
 
-// storedCounters implements Counters with the names that the cluster stores.
-type storedCounters struct{ owners Counters }
-
-func (s storedCounters) DecideAll(ctx context.Context, calls []owner.Call, verdicts []limit.Verdict) error {
-	return s.owners.DecideAll(ctx, storedCalls(calls), verdicts)
-}
-
-func (s storedCounters) DecideEach(ctx context.Context, calls []owner.Call, answer func(int, *limit.Verdict, error)) {
-	s.owners.DecideEach(ctx, storedCalls(calls), answer)
-}
-
+// storedCalls is storedCharges for calls. Every call to an owner must pass through it.
 func storedCalls(calls []owner.Call) []owner.Call {
 	stored := slices.Clone(calls)
 	for i := range stored {
@@ -157,11 +148,11 @@ func (x *export) listedPage(stored *listing.Page) *listing.Page {
 // addKeyedHash gives a placement the counters under its client's keyed hash, and shows the client by that hash.
 func (at *placement) addKeyedHash(hash string) {
 	if len(at.names) == 0 {
-		at.names = []rules.Winner{at.Winner}
+		at.names = []match.Winner{at.Winner}
 	}
 	for _, w := range at.names {
 		w.Counter = w.Counter.WithKey(hash)
-		if !slices.ContainsFunc(at.names, func(has rules.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
+		if !slices.ContainsFunc(at.names, func(has match.Winner) bool { return bytes.Equal(has.Counter, w.Counter) }) {
 			at.names = append(at.names, w)
 		}
 	}

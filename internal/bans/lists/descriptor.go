@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/envoy/descriptor"
+	"github.com/ringlimit/ringlimit/internal/rules/match"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/internal/transport/address"
 	"github.com/ringlimit/ringlimit/limit"
@@ -22,9 +23,9 @@ type DescriptorBan struct {
 }
 
 // DescriptorBan returns a ban of one of the clients in a call's descriptors, whether or not they match a limit. The
-// call's domain may be nil.
-func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, b Buffers) (ban DescriptorBan, banned bool) {
-	q := descriptorSearch{lists: s, domain: domain, now: now, buffers: b, from: sourceOfCall(call)}
+// call's domain may be nil. The search overwrites the Customer of m.
+func (s Lists) DescriptorBan(domain *descriptor.Domain, call *descriptor.Request, now time.Time, m *match.Matches) (ban DescriptorBan, banned bool) {
+	q := descriptorSearch{lists: s, domain: domain, now: now, matches: m, from: sourceOfCall(call)}
 	if !q.bansCall(call) {
 		return DescriptorBan{}, false
 	}
@@ -52,7 +53,7 @@ type descriptorSearch struct {
 	lists   Lists
 	domain  *descriptor.Domain
 	now     time.Time
-	buffers Buffers
+	matches *match.Matches
 	from    netip.Addr
 	ban     DescriptorBan
 }
@@ -114,7 +115,9 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 		return q.bans(req)
 	}
 	l := q.lists.list(schema.BlockedEntity)
-	around := search{Buffers: q.buffers, lists: q.lists, req: req, blocked: true, now: q.now}
+	q.lists.Rules.Identify(&req, &q.matches.Customer)
+	_, rt := q.matches.Buffers()
+	around := search{lists: q.lists, customer: &q.matches.Customer, blocked: true, now: q.now, route: rt}
 	if l.byNetwork.table != nil {
 		for _, listed := range l.byNetwork.table.Supernets(network) {
 			around.try(l, listed.entries)
@@ -129,14 +132,15 @@ func (q *descriptorSearch) bansNetwork(value string) bool {
 }
 
 func (q *descriptorSearch) requestFrom(addr netip.Addr) limit.Request {
-	return limit.Request{IP: q.lists.Prefix.KeyPart(addr), FullIP: addr}
+	return limit.Request{IP: q.lists.prefix().KeyPart(addr), FullIP: addr}
 }
 
 func (q *descriptorSearch) bans(req limit.Request) bool {
-	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.buffers), req)
+	q.lists.Rules.Identify(&req, &q.matches.Customer)
+	return q.accept(q.lists.searchList(schema.BlockedEntity, &req, q.now, q.matches), req)
 }
 
-func (q *descriptorSearch) accept(found match, client limit.Request) bool {
+func (q *descriptorSearch) accept(found hit, client limit.Request) bool {
 	if found.exists() {
 		q.ban = DescriptorBan{Listing{schema.BlockedEntity, q.lists.blocked.entryOf(found)}, client}
 	}
