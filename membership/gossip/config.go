@@ -107,6 +107,18 @@ func (c *Config) check() error {
 	return nil
 }
 
+// remembered returns the addresses in Remembered.
+func (c *Config) remembered() []joinAddress {
+	var addresses []joinAddress
+	for _, text := range c.Remembered {
+		addr, err := netip.ParseAddrPort(text)
+		if err == nil && addr.Port() != 0 && Reachable(addr.Addr()) == nil {
+			addresses = append(addresses, joinAddress{text, addr.Addr().String(), addr.Port()})
+		}
+	}
+	return addresses
+}
+
 // memberlistConfig returns the configuration for memberlist.
 func (c *Config) memberlistConfig() (*memberlist.Config, error) {
 	mc := memberlist.DefaultLANConfig()

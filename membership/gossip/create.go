@@ -3,6 +3,7 @@ package gossip
 import (
 	"errors"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -46,4 +47,12 @@ func listen(mc *memberlist.Config) (*sockets, error) {
 	}
 }
 
-func startError(err error) error { return errors.New("gossip: " + err.Error()) }
+// startError returns the system's error about the socket, without the layers that memberlist wraps
+// around it.
+func startError(err error) error {
+	text := err.Error()
+	if at := strings.LastIndex(text, "listen "); at >= 0 {
+		text = text[at:]
+	}
+	return errors.New("gossip: " + text)
+}

@@ -31,7 +31,7 @@ type Gossip struct {
 	cfg           Config
 	keys          *keys
 	joinAddresses []joinAddress
-	hasAddresses  bool // Config.Join or Config.Remembered has any
+	listed        int // how many of joinAddresses come from Config.Join; the rest is remembered
 	lookups       *lookups
 	addr          netip.AddrPort
 	bindAddr      netip.Addr // the address to listen on; unspecified: all
@@ -71,6 +71,8 @@ func Start(cfg Config) (*Gossip, error) {
 	if err != nil {
 		return nil, fmt.Errorf("gossip: join: %w", err)
 	}
+	listed := len(joinAddresses)
+	joinAddresses = append(joinAddresses, cfg.remembered()...)
 	mc, err := cfg.memberlistConfig()
 	if err != nil {
 		return nil, err
@@ -82,7 +84,6 @@ func Start(cfg Config) (*Gossip, error) {
 	mc.Keyring = keys.ring
 	r, refused := newRoster(cfg.Self), &refusals{log: cfg.Logger}
 	r.remembered = newRemembered(&cfg)
-	hasAddresses := len(joinAddresses)+len(r.remembered.members) > 0
 	d := &delegate{roster: r, refusals: refused, outdated: newOutdatedNodes(&cfg, r), sleeper: newSleeper(mc), keptOut: cfg.KeptOut, log: cfg.Logger}
 	mc.Delegate, mc.Events, mc.Alive, mc.Merge = d, d, d, d
 	list, gate, err := create(mc, d, cfg.Patience)
@@ -94,7 +95,7 @@ func Start(cfg Config) (*Gossip, error) {
 	g := &Gossip{
 		cfg: cfg, keys: keys, joinAddresses: joinAddresses, addr: netip.AddrPortFrom(ip.Unmap(), self.Port),
 		list: list, roster: r, search: newSearch(refused, cfg.Elastic), delegate: d, mailbox: membership.NewMailbox(), ops: make(channelMutex, 1),
-		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1), hasAddresses: hasAddresses, lookups: newLookups(),
+		announced: make(chan struct{}, 1), joined: make(chan struct{}, 1), listed: listed, lookups: newLookups(),
 		gate: gate, outdated: d.outdated,
 	}
 	g.bindAddr, _ = netip.ParseAddr(mc.BindAddr)
@@ -191,7 +192,9 @@ func (g *Gossip) repeatAnnouncements() {
 		case <-g.ctx.Done():
 			return
 		}
-		if timing.Sleep(g.ctx, repeatAfter) != nil {
+		select {
+		case <-time.After(repeatAfter):
+		case <-g.ctx.Done():
 			return
 		}
 		g.ops.lock()

@@ -52,13 +52,10 @@ func (g *Gossip) Join(ctx context.Context) error {
 		for _, s := range g.joinAddresses {
 			untried[s.text] = nil
 		}
-		for _, addr := range g.roster.remembered.addresses(time.Now()) {
-			untried[addr.String()] = nil
-		}
 		g.search.aim(targets{unresolved: untried}, nil, time.Now())
 		g.joinCalled.Store(true)
 	}
-	if !g.hasAddresses {
+	if len(g.joinAddresses) == 0 {
 		return nil
 	}
 	defer timing.Signal(g.joined) // rejoin looks at once whether an address has not been tried yet
@@ -108,7 +105,7 @@ func (g *Gossip) rejoin() {
 func (g *Gossip) rejoinPause(age time.Duration) time.Duration {
 	usual := rejoinEvery + rand.N(rejoinEvery)
 	switch {
-	case !g.joinCalled.Load() || !g.hasAddresses || g.joining.Load() > 0:
+	case !g.joinCalled.Load() || len(g.joinAddresses) == 0 || g.joining.Load() > 0:
 		return usual
 	case !g.Search().Complete:
 		return retryJoin
@@ -124,11 +121,11 @@ func (g *Gossip) try(ctx context.Context) {
 	var next targets
 	if g.joinCalled.Load() {
 		next = g.resolveJoin(ctx)
-		next.earlier = g.roster.remembered.addresses(time.Now())
 	}
 	if ctx.Err() != nil {
 		return
 	}
+	next.earlier = g.roster.remembered.keep(next.earlier, time.Now())
 	switch {
 	case len(next.unresolved) > 0: // a member that restarts now may be unable to find the cluster by itself
 		next.earlier = append(next.earlier, g.roster.lostAddresses(time.Now())...)

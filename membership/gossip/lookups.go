@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"sync"
@@ -97,14 +96,21 @@ func (g *Gossip) refreshNames(ctx context.Context) {
 func (g *Gossip) resolveJoin(ctx context.Context) targets {
 	g.refreshNames(ctx)
 	found := targets{unresolved: map[string]error{}}
-	for _, address := range g.joinAddresses {
+	for i, address := range g.joinAddresses {
 		ips, err := g.hostAddresses(address)
 		if len(ips) == 0 {
 			found.unresolved[address.text] = err
 		}
-		port := cmp.Or(address.port, g.cfg.sharedPort())
+		port := address.port
+		if port == 0 {
+			port = g.cfg.sharedPort()
+		}
 		for _, ip := range ips {
-			found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
+			if i >= g.listed {
+				found.earlier = append(found.earlier, netip.AddrPortFrom(ip, port))
+			} else {
+				found.listed = append(found.listed, netip.AddrPortFrom(ip, port))
+			}
 		}
 	}
 	return found

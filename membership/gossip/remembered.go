@@ -24,11 +24,9 @@ type remembered struct {
 
 func newRemembered(cfg *Config) *remembered {
 	r := &remembered{self: cfg.Self.Name(), members: map[netip.AddrPort]membership.NodeID{}}
-	for _, text := range cfg.Remembered {
-		addr, err := netip.ParseAddrPort(text)
-		if err == nil && addr.Port() != 0 && Reachable(addr.Addr()) == nil {
-			r.members[netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())] = cfg.RememberedNames[text]
-		}
+	for _, address := range cfg.remembered() {
+		addr := netip.AddrPortFrom(netip.MustParseAddr(address.host).Unmap(), address.port)
+		r.members[addr] = cfg.RememberedNames[address.text]
 	}
 	return r
 }
@@ -52,12 +50,15 @@ func (r *remembered) name(addr netip.AddrPort) membership.NodeID {
 	return r.members[addr]
 }
 
-// addresses returns the addresses that have not been dropped.
-func (r *remembered) addresses(now time.Time) []netip.AddrPort {
+// keep removes the addresses that have been dropped from addrs.
+func (r *remembered) keep(addrs []netip.AddrPort, now time.Time) []netip.AddrPort {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.since.IsZero() && now.Sub(r.since) > rememberLost {
 		clear(r.members)
 	}
-	return slices.Collect(maps.Keys(r.members))
+	return slices.DeleteFunc(addrs, func(addr netip.AddrPort) bool {
+		_, wanted := r.members[addr]
+		return !wanted
+	})
 }

@@ -69,7 +69,9 @@ func TestAMemberThatLeftIsDialedDuringADNSOutage(t *testing.T) {
 
 func TestRememberedAddressesExpire(t *testing.T) {
 	r, now := newRemembered(&Config{Self: member("n1"), Remembered: []string{addr(2)}}), time.Now()
-	dialed := func(at time.Time) bool { return slices.Contains(r.addresses(at), netip.MustParseAddrPort(addr(2))) }
+	dialed := func(at time.Time) bool {
+		return len(r.keep([]netip.AddrPort{netip.MustParseAddrPort(addr(2))}, at)) > 0
+	}
 	if !dialed(now.Add(2 * rememberLost)) {
 		t.Error("a node that has found nobody gives up")
 	}
