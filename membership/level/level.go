@@ -9,7 +9,7 @@
 //
 // Gossip has room for only sixteen levels, so a release adds at most one. The first new capability after a release
 // takes the next number: add a line to the table, and point Current at it. Further capabilities of that release get their
-// own names, but the same number. If a capability is a new field of the rules, record that in package schema too.
+// own names, but the same number. A new field of the rules needs no name here; package schema lists it with the number.
 //
 // A node runs beside the previous release only. So after each release, raise [Minimum] to that release's level,
 // and delete the names up to that level, with the code that asks for them. Stored data is another matter: the files of

@@ -1,29 +1,25 @@
 package layers
 
 import (
+	"cmp"
 	"fmt"
 	"go/token"
 	"os"
 	"path"
 	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-// A diagram lists the layers of docs/architecture.md from the top to the bottom.
-type diagram []diagramLayer
-
-// A diagramLayer has folders. Each stands for itself and all folders below it, unless a longer name
-// is listed too. "examples/*" stands only for the folders below.
-type diagramLayer struct {
-	id      string
-	folders []string
-}
+// A diagram has the layer of each folder in docs/architecture.md. A folder stands for itself and all folders below it,
+// unless a longer name is listed too. "examples/*" stands only for the folders below.
+type diagram map[string]int
 
 var (
-	diagramBox    = regexp.MustCompile(`(?m)^ *(\w+)\["<b>.*<br>(.*)"\]$`) // the last line of a box lists its folders
-	diagramArrows = regexp.MustCompile(`(?m)^ *\w+( --> \w+)+$`)
+	// A row has a layer, folders, and perhaps a description that ends with subpackages in parentheses.
+	diagramRow = regexp.MustCompile(`(?m)^ ?(\d+)  ([^ ,\n]+(?:, [^ ,\n]+)*)(?:  .*?(?:\((.*)\))?)?$`)
+	subpackage = regexp.MustCompile(`(\w+) (\d+)`)
 )
 
 func readDiagram(t *testing.T) diagram {
@@ -31,38 +27,32 @@ func readDiagram(t *testing.T) diagram {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var d diagram
-	var ids []string
-	for _, box := range diagramBox.FindAllStringSubmatch(string(page), -1) {
-		folders := strings.Split(strings.Replace(box[2], "the root", root, 1), ", ")
-		d = append(d, diagramLayer{box[1], folders})
-		ids = append(ids, box[1])
-	}
-	arrows := strings.TrimSpace(diagramArrows.FindString(string(page)))
-	if want := strings.Join(ids, " --> "); len(d) == 0 || arrows != want {
-		t.Fatalf("the arrows of the diagram are %q, want %q", arrows, want)
+	d := diagram{}
+	for _, row := range diagramRow.FindAllStringSubmatch(string(page), -1) {
+		folders := strings.Split(row[2], ", ")
+		for _, folder := range folders {
+			d[folder], _ = strconv.Atoi(row[1])
+		}
+		for _, sub := range subpackage.FindAllStringSubmatch(row[3], -1) {
+			d[path.Join(folders[0], sub[1])], _ = strconv.Atoi(sub[2])
+		}
 	}
 	return d
 }
 
-// depth returns the index of the layer that has the folder, or -1.
-func (d diagram) depth(folder string) int {
-	names := []string{folder}
-	for parent := path.Dir(folder); parent != root; parent = path.Dir(parent) {
-		names = append(names, parent+"/*", parent)
+// layer returns the layer of a folder, or 0 if it has none.
+func (d diagram) layer(folder string) int {
+	layer := d[folder]
+	for parent := path.Dir(folder); layer == 0 && parent != root; parent = path.Dir(parent) {
+		layer = cmp.Or(d[parent+"/*"], d[parent])
 	}
-	for _, name := range names {
-		if i := slices.IndexFunc(d, func(l diagramLayer) bool { return slices.Contains(l.folders, name) }); i >= 0 {
-			return i
-		}
-	}
-	return -1
+	return layer
 }
 
 // violations lists the ways in which a file contradicts the diagram.
 func (d diagram) violations(s source) []string {
-	own := d.depth(s.folder)
-	if own < 0 {
+	own := d.layer(s.folder)
+	if own == 0 {
 		return []string{fmt.Sprintf("%s: the diagram in docs/architecture.md has no layer for %s", s.name, s.folder)}
 	}
 	var bad []string
@@ -70,8 +60,9 @@ func (d diagram) violations(s source) []string {
 		if s.test || imported != module && !strings.HasPrefix(imported, module+"/") {
 			continue
 		}
-		if other := d.depth(folderOf(imported)); other >= 0 && other < own {
-			bad = append(bad, fmt.Sprintf("%s imports %s, but the layer %s is below %s", s.name, imported, d[own].id, d[other].id))
+		other := d.layer(folderOf(imported))
+		if other > own {
+			bad = append(bad, fmt.Sprintf("%s is in layer %d, but imports %s from layer %d", s.name, own, imported, other))
 		}
 	}
 	return bad
@@ -88,11 +79,9 @@ func TestImportsFollowTheDiagram(t *testing.T) {
 			t.Error(violation)
 		}
 	}
-	for _, l := range d {
-		for _, folder := range l.folders {
-			if _, err := os.Stat("../../../" + strings.TrimSuffix(folder, "/*")); err != nil {
-				t.Errorf("the layer %s: %v", l.id, err)
-			}
+	for folder := range d {
+		if _, err := os.Stat("../../../" + strings.TrimSuffix(folder, "/*")); err != nil {
+			t.Errorf("the diagram names %s: %v", folder, err)
 		}
 	}
 }
@@ -103,6 +92,7 @@ func TestTheDiagramCanBeViolated(t *testing.T) {
 		{folder: "internal/engine", imports: []string{module + "/internal/node"}},
 		{folder: "internal/node", imports: []string{module}},
 		{folder: "owner/disk", imports: []string{module + "/forward/peerrpc"}},
+		{folder: "internal/engine", imports: []string{module + "/internal/hold/holds"}},
 		{folder: "internal/misc"},
 	} {
 		if got := d.violations(s); len(got) != 1 {

@@ -13,18 +13,26 @@ type ban struct {
 	why              string
 }
 
+// checkPath lists the folders that decide a check.
+var checkPath = []string{"internal/engine", "internal/rules", "internal/rules/match", "internal/customer/...", "internal/counter",
+	"internal/bans/...", "internal/raises", "forward", "forward/fallback/...", "owner/..."}
+
 // bans lists the imports that the diagram in docs/architecture.md would allow, but the design does not.
 var bans = []ban{
 	{[]string{"limit"}, []string{"internal/..."},
 		"programs and all our packages share these types"},
-	{[]string{"ring", "membership/..."}, []string{"owner/...", "internal/algorithm", "internal/rules/..."},
+	{[]string{"ring", "membership/..."}, []string{"owner/...", "internal/algorithm", "internal/rules/...", "internal/rulestore/...", "internal/lease/..."},
 		"members and placements know no counters"},
 	{[]string{"owner", "owner/disk", "forward/peerrpc"}, []string{"ring"},
 		"they keep or carry counters, wherever the ring places them"},
-	{[]string{"internal/rules"}, []string{"internal/rulestore/live", "internal/rulestore/replicated", "membership/...", "owner/..."},
+	{[]string{"internal/rules/...", "internal/bans/...", "internal/raises"}, []string{"internal/rulestore/...", "membership/...", "owner/..."},
 		"rules turn a request into limits without a cluster"},
-	{[]string{"internal/rules"}, []string{"internal/advice/consequence", "internal/advice/diff", "internal/advice/explain"},
-		"explaining, comparing and previewing are off the path of a check"},
+	{[]string{"internal/rules/match"}, []string{"internal/bans/..."},
+		"limits apply whether or not a customer is banned"},
+	{checkPath, []string{"internal/advice/...", "internal/upgrade"},
+		"explaining, comparing, previewing and old formats are off the path of a check"},
+	{[]string{"internal/engine"}, []string{"internal/usage", "internal/wait/..."},
+		"the engine can be read without the features that build on it"},
 	{[]string{"front/...", "client", "internal/front/..."}, []string{"forward/...", "owner/...", "ring"},
 		"servers and clients ask a node, and know no owners"},
 }
@@ -58,11 +66,11 @@ var dependencies = map[string]dependency{
 		"finds the networks of blocked and exempt that contain an address"},
 	"github.com/zeebo/xxh3": {[]string{"internal/plan", "owner"},
 		"the 128-bit hash of counters"},
-	"google.golang.org/genproto/googleapis/rpc": {[]string{"internal/front/grpcfront", "front/httpfront", "internal/front/grpcstatus"},
+	"google.golang.org/genproto/googleapis/rpc": {[]string{"internal/front/grpcfront", "front/httpfront"},
 		"what a status says of the fields that are wrong, and of when to come back"},
 	"google.golang.org/grpc": {[]string{"cmd/ringlimit", "api/ringlimit/v1", "chaos/overload", "client", "internal/server/tracing", "internal/region", "forward/peerrpc", "internal/lease/leaserpc", "forward/peerrpc/peerpb", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "internal/envoy/envoyfront", "internal/front/grpcfront", "front/grpclimit", "limiter", "examples/grpcservice", "internal/transport/dataconn", "internal/transport/grpcguard", "internal/envoy/replicas", "internal/transport/socket", "internal/transport/wire", "internal/envoy/xds", "internal/remote"},
 		"policy and HTTP servers stay testable without a network"},
-	"google.golang.org/protobuf": {[]string{"limiter", "promlimit", "internal/observe/meter", "api/ringlimit/v1", "forward/peerrpc", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "forward/peerrpc/peerpb", "internal/envoy/envoyfront", "front/httpfront", "internal/front/grpcstatus", "internal/transport/grpcguard", "internal/transport/wire", "internal/region", "internal/envoy/replicas", "internal/envoy/xds"},
+	"google.golang.org/protobuf": {[]string{"limiter", "promlimit", "internal/observe/meter", "api/ringlimit/v1", "forward/peerrpc", "forward/peerrpc/rulesrpc", "forward/peerrpc/transferrpc", "forward/peerrpc/peerpb", "internal/envoy/envoyfront", "front/httpfront", "internal/transport/grpcguard", "internal/transport/wire", "internal/region", "internal/envoy/replicas", "internal/envoy/xds"},
 		"the frames between nodes, what clients send, and the status of a refused call"},
 	"golang.org/x/sys": {[]string{"internal/files/wholefile", "internal/transport/errno", "owner/disk", "internal/transport/dataconn", "internal/transport/fastpath", "internal/transport/socket", "chaos/netns", "chaos/tap"},
 		"when a connection is given up; the timers of the kernel; whether a client has hung up; which network a thread is in; the errors and locks of Windows"},

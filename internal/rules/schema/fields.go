@@ -91,7 +91,7 @@ var ruleFields = []ruleField{
 	{name: "shadow", read: (*ruleDraft).setShadow},
 }
 
-// NewFields has the fields of rules and entities that the previous release lacks, each with its capability from package
+// NewFields has the fields of rules and entities that the previous release lacks, each with the number of its
 // level. A node drops a whole tier or client that has a field which it does not know, so a cluster refuses to store such a
 // field until all members know it.
 var NewFields = map[string]uint8{}
