@@ -37,7 +37,7 @@ readonly too_long=(
   TestLongAnswersAreNotCharged                         # see TestEveryDoorSaysTheSame
   TestClientReservesAndSettles                         # see TestClientsHoldsOutliveTheirStreams
   TestHoldsEndWithTheirClient                          # see TestClientsHoldsOutliveTheirStreams
-  TestHoldsOutliveTheirOwners                          # see TestHoldsEndWithTheirHolder
+  TestHoldsOutliveTheirOwners                          # see TestHoldsEndWithTheirRequester
   TestRegionsShareALimit                               # see TestRegionsComeAndGo
   TestRegionsThatDoNotFitKeepTheirParts                # see TestRegionsComeAndGo
   TestRequestsThatAnotherLimitRefusesCostNoGlobalUnits # see TestRegionsComeAndGo

@@ -173,7 +173,7 @@ func (hs *holds) abandon(number uint64, to *batch.Inbox) {
 	hs.send(s)
 }
 
-// Settle implements limit.Holder.
+// Settle implements limit.Settler.
 func (h *hold) Settle(cost int64) {
 	var s settle
 	h.holds.mu.Lock()

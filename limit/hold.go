@@ -13,35 +13,35 @@ const DefaultEstimate = 1
 // Hold is the quota that a running request has reserved from one or more limits: a slot of a
 // concurrency limit, or units for a cost that is known only afterwards. Its methods are safe for
 // concurrent use and may be called on a nil Hold.
-type Hold struct{ holder Holder }
+type Hold struct{ settler Settler }
 
-// Holder is the interface that a checker implements to provide a [Hold]. Programs that only use holds do not need it.
-type Holder interface {
+// Settler is the interface that a checker implements to provide a [Hold]. Programs that only use holds do not need it.
+type Settler interface {
 	Settle(cost int64)
 }
 
-// NewHold returns a Hold that calls holder.
-func NewHold(holder Holder) Hold { return Hold{holder} }
+// NewHold returns a Hold that calls settler.
+func NewHold(settler Settler) Hold { return Hold{settler} }
 
 // Settle ends the hold. It frees the hold's slots and charges the actual cost, even if that exceeds
 // the limits. A negative cost means [AsHeld]. Only the first call has an effect. Settle never fails
 // and does not wait for another node.
 func (h *Hold) Settle(cost int64) {
 	if h != nil {
-		h.holder.Settle(min(cost, MaxCost))
+		h.settler.Settle(min(cost, MaxCost))
 	}
 }
 
-// Holders returns the holders that Settle calls. There are several if [Holds] has combined holds.
-// A checker finds its own holder among them.
-func (h *Hold) Holders() []Holder {
+// Settlers returns the settlers that Settle calls. There are several if [Holds] has combined holds.
+// A checker finds its own settler among them.
+func (h *Hold) Settlers() []Settler {
 	if h == nil {
 		return nil
 	}
-	if p, ok := h.holder.(pair); ok {
-		return append(p[0].Holders(), p[1].Holders()...)
+	if p, ok := h.settler.(pair); ok {
+		return append(p[0].Settlers(), p[1].Settlers()...)
 	}
-	return []Holder{h.holder}
+	return []Settler{h.settler}
 }
 
 // Holds collects the holds that checks create; see [Request.Holds]. The zero value is empty. It is

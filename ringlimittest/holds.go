@@ -18,7 +18,7 @@ func (l *Limiter) Reserve(ctx context.Context, req limit.Request) (*limit.Hold, 
 
 func (l *Limiter) newRegistry() *hold.Registry {
 	return hold.NewRegistry(hold.Config{
-		Holder:     1,
+		Requester:  1,
 		Partitions: 1,
 		Locate:     l.table.Locate,
 		Now:        func() int64 { return l.Now().UnixNano() },

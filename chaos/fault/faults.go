@@ -128,13 +128,13 @@ func (t *Table) evict(p *partition, id ID, name []byte, log block) bool {
 		Old:  "e.Until == 0 || e.Until > since",
 		New:  "e.Until == 0",
 	}}},
-	{"silent", []Edit{{ // holders do not say what they hold when a partition moves
+	{"silent", []Edit{{ // requesters do not say what they hold when a partition moves
 		File: "internal/hold/report.go",
 		Old:  "{ return r.List(partition, now).Holds }",
 		New:  "{ return nil }",
 	}}},
 	{"immortal", []Edit{{ // the holds of a node that is gone stay
-		File: "internal/hold/holders.go",
+		File: "internal/hold/requesters.go",
 		Old:  "return max(r.heard, l.Heard), goneAfter",
 		New:  "return now, goneAfter",
 	}}},

@@ -17,7 +17,7 @@
 //	refund   refunds, resets and blocks, and whether they last
 //	oracle   what must be true of the verdicts and of the holders
 //
-// With Config.Requests the real hold.Registry and hold.Holders run, too:
+// With Config.Requests the real hold.Registry and hold.Requesters run, too:
 //
 //	request    what holds part of a counter while it runs: its ask and its settle
 //	holder     a process's reports and repeats, and mistakes to plant in them

@@ -67,7 +67,7 @@ type holder struct {
 	n        *node
 	id       uint64
 	registry *hold.Registry
-	holders  *hold.Holders
+	holders  *hold.Requesters
 	reporter
 
 	requests   []*request       // that have no verdict, run, or wait for the answer to their settle
@@ -83,7 +83,7 @@ func (n *node) startHolder() transfer.Registry {
 	if n.w.holding == nil {
 		return nil
 	}
-	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewHolders(n.table), busy: map[*node]int64{}, reported: map[*holder]bool{}}
+	h := &holder{n: n, id: uint64(n.w.boots), holders: hold.NewRequesters(n.table), busy: map[*node]int64{}, reported: map[*holder]bool{}}
 	h.registry = hold.NewRegistry(h.registryConfig())
 	h.reporter = newReporter(n.w.cfg.Partitions, h.registry)
 	n.holder = h
@@ -96,7 +96,7 @@ func (n *node) startHolder() transfer.Registry {
 
 func (h *holder) registryConfig() hold.Config {
 	return hold.Config{
-		Holder: h.id, Partitions: h.n.w.cfg.Partitions, Locate: h.n.w.locate, Now: h.n.clock,
+		Requester: h.id, Partitions: h.n.w.cfg.Partitions, Locate: h.n.w.locate, Now: h.n.clock,
 		Send:     func(c owner.Call, _ bool) { h.settle(c, true) },
 		Refunded: func(id owner.ID) { h.n.gateway.decider.NoteRefunded(h.n.clock(), id) },
 	}
@@ -161,7 +161,7 @@ func (h *holder) tell(to *node, r *hold.Report) {
 			if delete(h.busy, to); h.n.holder != h || len(differing) == 0 {
 				return
 			}
-			lists := &hold.Report{Holder: h.id}
+			lists := &hold.Report{Requester: h.id}
 			for _, p := range differing {
 				list := h.registry.List(p, h.n.clock())
 				sortHolds(list.Holds)

@@ -33,7 +33,7 @@ func (s *Server) Reconcile(ctx context.Context, in *peerpb.HoldReport) (*peerpb.
 	if err != nil {
 		return nil, err
 	}
-	r := &hold.Report{Holder: in.GetHolder()}
+	r := &hold.Report{Requester: in.GetHolder()}
 	for _, sum := range in.GetSums() {
 		r.Sums = append(r.Sums, owner.HoldSum{Partition: int(sum.GetPartition()), UpTo: sum.GetUpTo(), Sum: sum.GetSum(), Behind: sum.GetBehind()})
 	}
@@ -57,7 +57,7 @@ func (p *Pool) Reconcile(ctx context.Context, to membership.NodeID, r *hold.Repo
 	if err != nil {
 		return nil, err
 	}
-	in := &peerpb.HoldReport{Holder: r.Holder}
+	in := &peerpb.HoldReport{Holder: r.Requester}
 	for _, s := range r.Sums {
 		in.Sums = append(in.Sums, &peerpb.HoldReport_Sum{Partition: uint32(s.Partition), UpTo: s.UpTo, Sum: s.Sum, Behind: s.Behind})
 	}

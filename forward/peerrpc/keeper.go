@@ -142,7 +142,7 @@ func (p *Pool) AdoptHolds(ctx context.Context, at membership.NodeID, h *hold.Han
 		return err
 	}
 	for some := range slices.Chunk(h.Holds, holdsPerMessage) {
-		err := stream.Send(holdrpc.EncodeHandoff(&hold.Handoff{Holder: h.Holder, Run: h.Run, Holds: some}))
+		err := stream.Send(holdrpc.EncodeHandoff(&hold.Handoff{Requester: h.Requester, Run: h.Run, Holds: some}))
 		if err == io.EOF { // the other node has ended the stream, and CloseAndRecv says why
 			break
 		}

@@ -31,7 +31,7 @@ const now = int64(1000 * time.Hour)
 func newEngine(entries ...rules.Entry) *Engine {
 	clock := func() int64 { return now }
 	l := &local{set: rulestest.MustNew(entries...), table: NewTable(owner.Config{Partitions: 4, Now: clock})}
-	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: l.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
+	holds := hold.NewRegistry(hold.Config{Requester: 1, Partitions: 4, Locate: l.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	return New(Config{Rules: l, Counters: l, Holds: holds, Metrics: l, Now: clock, Explain: explain.JSON[*rulestest.Set]})
 }
 

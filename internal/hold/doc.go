@@ -3,7 +3,7 @@
 //
 //	registry  the holds of this node's requests, from asking to the answer to their Settle
 //	report    what it says of them: to a node that takes a partition over, and each second to all owners
-//	holders   which holders live
+//	requesters   which requesters live
 //
 // The life of a hold:
 //

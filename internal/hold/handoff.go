@@ -8,11 +8,11 @@ import (
 )
 
 // Handoff is the holds that a leaving node has kept for callers in other processes. The node that adopts
-// them continues under the same holder id and serials, so the owners of the counters see no change.
+// them continues under the same requester id and serials, so the owners of the counters see no change.
 type Handoff struct {
-	Holder uint64
-	Run    string // the tag that the ids of these holds share
-	Holds  []Kept
+	Requester uint64
+	Run       string // the tag that the ids of these holds share
+	Holds     []Kept
 }
 
 // Kept is one hold of a Handoff.
@@ -103,8 +103,8 @@ func (r *Registry) Discard() {
 // unusedRounds is more rounds of serials than a registry ever uses. A round has one block for each partition.
 const unusedRounds = 1 << 40
 
-// NewAdopter returns a Registry for the holds of a Handoff, whose Holder must be cfg.Holder. Its reports
-// cover every serial that the first holder may have used, so owners drop the holds that were not handed off.
+// NewAdopter returns a Registry for the holds of a Handoff, whose Requester must be cfg.Requester. Its reports
+// cover every serial that the first requester may have used, so owners drop the holds that were not handed off.
 func NewAdopter(cfg Config) *Registry {
 	r := NewRegistry(cfg)
 	for p := range r.shards {

@@ -173,7 +173,7 @@ type schedule struct {
 func newSchedule(t *testing.T, seed uint64) *schedule {
 	s := &schedule{t: t, rng: rand.New(rand.NewPCG(seed, 0)), ledger: newLedger(), now: start}
 	s.registry = NewRegistry(Config{
-		Holder: holderID, Partitions: partitions, Ended: s.ledger.ended,
+		Requester: requesterID, Partitions: partitions, Ended: s.ledger.ended,
 		Locate: func(counter []byte) (owner.ID, int) {
 			s.interrupt()
 			return locate(s.seed, counter)
@@ -327,7 +327,7 @@ func TestConcurrentUse(t *testing.T) {
 	var r *Registry
 	book := newLedger()
 	r = NewRegistry(Config{
-		Holder: holderID, Partitions: partitions, Now: now.Load, Ended: book.ended,
+		Requester: requesterID, Partitions: partitions, Now: now.Load, Ended: book.ended,
 		Locate: func(counter []byte) (owner.ID, int) { return locate(owner.Seed(seed.Load()), counter) },
 		Send: func(c owner.Call, _ bool) {
 			book.sent(c)

@@ -15,7 +15,7 @@ import (
 
 // Config is what a Registry needs. All fields but Ended, Refunded, RefundLost and Memory are required.
 type Config struct {
-	Holder     uint64 // random, and another one in each run
+	Requester  uint64 // random, and another one in each run
 	Partitions int
 	Locate     func(counter []byte) (id owner.ID, partition int)
 	Now        func() int64 // Unix nanoseconds
@@ -181,7 +181,7 @@ func (r *Registry) Begin(calls []owner.Call) (*Hold, error) {
 			}
 			return nil, ErrTooMany
 		}
-		c.Hold.Requester, c.Hold.Serial = r.cfg.Holder, p.serial
+		c.Hold.Requester, c.Hold.Serial = r.cfg.Requester, p.serial
 	}
 	return h, nil
 }
@@ -317,7 +317,7 @@ func (r *Registry) withdraw(p *part, fallback bool) {
 	r.cfg.Send(r.settleOf(p), fallback)
 }
 
-// Settle implements limit.Holder.
+// Settle implements limit.Requester.
 func (h *Hold) Settle(cost int64) {
 	if h.settled.Swap(true) {
 		return
@@ -365,7 +365,7 @@ func (s *shard) startSettling(p *part, now int64) {
 }
 
 func (r *Registry) settleOf(p *part) owner.Call {
-	ref := algorithm.HoldRef{Requester: r.cfg.Holder, Serial: p.serial, Kind: algorithm.Exact}
+	ref := algorithm.HoldRef{Requester: r.cfg.Requester, Serial: p.serial, Kind: algorithm.Exact}
 	c := owner.Call{Charge: algorithm.Charge{Counter: p.counter, Rule: p.rule, Cost: p.cost, Mode: algorithm.Settle, Hold: ref}}
 	c.Window = p.rule.Length
 	if p.charge {

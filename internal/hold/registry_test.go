@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	holderID   = 7
-	partitions = 4
-	start      = int64(1000 * time.Hour)
+	requesterID = 7
+	partitions  = 4
+	start       = int64(1000 * time.Hour)
 )
 
 var (
@@ -71,7 +71,7 @@ type sent struct {
 func newFixture() *fixture {
 	f := &fixture{now: start, onSend: func(owner.Call) {}}
 	f.Registry = NewRegistry(Config{
-		Holder: holderID, Partitions: partitions,
+		Requester: requesterID, Partitions: partitions,
 		Locate: func(counter []byte) (owner.ID, int) { return locate(f.seed, counter) },
 		Now:    func() int64 { return f.now },
 		Ended:  func(e End) { f.ends = append(f.ends, e) },
@@ -111,7 +111,7 @@ func TestBeginNumbersOnlyTakesThatHold(t *testing.T) {
 		t.Errorf("without a call that holds, Begin returned %v, %v", h, err)
 	}
 	f.admit(t, calls...).Settle(2)
-	if calls[0].Hold.Serial != 0 || calls[1].Hold.Serial != 0 || calls[2].Hold.Requester != holderID {
+	if calls[0].Hold.Serial != 0 || calls[1].Hold.Serial != 0 || calls[2].Hold.Requester != requesterID {
 		t.Errorf("the calls are %+v", calls)
 	}
 	if len(f.sent) != 1 || f.sent[0].Hold != calls[2].Hold || f.sent[0].Mode != algorithm.Settle {
@@ -339,7 +339,7 @@ func TestSettleBeforeConclude(t *testing.T) {
 func BenchmarkRegistry(b *testing.B) {
 	var r *Registry
 	r = NewRegistry(Config{
-		Holder: holderID, Partitions: partitions, Now: func() int64 { return start },
+		Requester: requesterID, Partitions: partitions, Now: func() int64 { return start },
 		Locate: func(counter []byte) (owner.ID, int) { return locate(0, counter) },
 		Send:   func(c owner.Call, _ bool) { r.Acknowledge(c.Hold.Serial) },
 	})

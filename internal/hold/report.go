@@ -23,11 +23,11 @@ const (
 	chargeLinger      = 3 * chargeReportEvery
 )
 
-// Report is what a holder says to an owner: first its sums, and then the lists of partitions where they differ.
+// Report is what a requester says to an owner: first its sums, and then the lists of partitions where they differ.
 type Report struct {
-	Holder uint64
-	Sums   []owner.HoldSum
-	Lists  []owner.HoldList // nil in the first
+	Requester uint64
+	Sums      []owner.HoldSum
+	Lists     []owner.HoldList // nil in the first
 }
 
 // told returns the state in which a list has a part. It leaves out a slot that is being settled, which is then
@@ -80,7 +80,7 @@ func (r *Registry) List(partition int, now int64) owner.HoldList {
 		if ok && r.inPlace(p) { // an owner refuses a list with a counter of another partition
 			p.listed = true
 			list.Holds = append(list.Holds, owner.Hold{
-				Requester: r.cfg.Holder, Serial: p.serial, State: state,
+				Requester: r.cfg.Requester, Serial: p.serial, State: state,
 				ID: p.id, Name: p.counter, Rule: p.rule, Units: p.units, Age: time.Duration(max(0, now-p.began)),
 			})
 		}
@@ -134,7 +134,7 @@ func (r *Registry) Report(now int64) *Report {
 		return nil
 	}
 	r.reportedAt = now
-	report := &Report{Holder: r.cfg.Holder}
+	report := &Report{Requester: r.cfg.Requester}
 	r.eachShard(func(partition int, s *shard) {
 		sum := owner.HoldSum{Partition: partition, UpTo: s.reported}
 		for serial, p := range s.parts {

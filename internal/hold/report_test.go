@@ -80,7 +80,7 @@ func TestListsSayHowFarEachHoldHasCome(t *testing.T) {
 	got := map[string]owner.HoldState{}
 	for _, h := range f.listed() {
 		got[string(h.Name)] = h.State
-		if _, partition := locate(f.seed, h.Name); !f.Has(partition) || h.Age != time.Second || h.Requester != holderID {
+		if _, partition := locate(f.seed, h.Name); !f.Has(partition) || h.Age != time.Second || h.Requester != requesterID {
 			t.Errorf("partition %d lists %+v", partition, h)
 		}
 	}
@@ -95,22 +95,22 @@ func TestListsSayHowFarEachHoldHasCome(t *testing.T) {
 	}
 }
 
-func newOwner() (*owner.Table, *Holders) {
+func newOwner() (*owner.Table, *Requesters) {
 	table := owner.NewTable(owner.Config{Partitions: partitions})
 	for partition := range partitions {
 		table.SetPhase(partition, owner.Holding)
 	}
-	return table, NewHolders(table)
+	return table, NewRequesters(table)
 }
 
-// A pair is a holder and an owner with a link between them, in virtual time. Its rule has room for all requests.
+// A pair is a requester and an owner with a link between them, in virtual time. Its rule has room for all requests.
 type pair struct {
 	*fixture
 	simkit.Queue
-	rng     *rand.Rand
-	link    simkit.Link
-	table   *owner.Table
-	holders *Holders
+	rng        *rand.Rand
+	link       simkit.Link
+	table      *owner.Table
+	requesters *Requesters
 
 	charged, held map[string]int64 // the model, by counter
 }
@@ -118,7 +118,7 @@ type pair struct {
 func newPair(seed uint64) *pair {
 	p := &pair{fixture: newFixture(), rng: rand.New(rand.NewPCG(seed, 0)), charged: map[string]int64{}, held: map[string]int64{}}
 	p.Now = start
-	p.table, p.holders = newOwner()
+	p.table, p.requesters = newOwner()
 	p.onSend = p.sendSettle
 	return p
 }
@@ -167,19 +167,19 @@ func (p *pair) tick() {
 	if report := p.Report(p.now); report != nil {
 		p.send(func() { p.compare(report) })
 	}
-	p.holders.Tend(p.now, func(now int64, _ membership.NodeID) transfer.Life { return transfer.Life{Boot: 1, Heard: now} })
+	p.requesters.Tend(p.now, func(now int64, _ membership.NodeID) transfer.Life { return transfer.Life{Boot: 1, Heard: now} })
 }
 
 func (p *pair) compare(sums *Report) (differing []int) {
-	differing = p.holders.Receive(p.now, "holder", 1, sums)
+	differing = p.requesters.Receive(p.now, "requester", 1, sums)
 	for _, partition := range differing {
-		lists := &Report{Holder: holderID, Lists: []owner.HoldList{p.List(partition, p.now)}}
-		p.send(func() { p.holders.Receive(p.now, "holder", 1, lists) })
+		lists := &Report{Requester: requesterID, Lists: []owner.HoldList{p.List(partition, p.now)}}
+		p.send(func() { p.requesters.Receive(p.now, "requester", 1, lists) })
 	}
 	return differing
 }
 
-// Once the network works again, the owner holds what the holder holds, and has charged each cost exactly once.
+// Once the network works again, the owner holds what the requester holds, and has charged each cost exactly once.
 func TestLawReportsRepairWhatTheNetworkLost(t *testing.T) {
 	for seed := range uint64(100) {
 		p := newPair(seed)
@@ -205,15 +205,15 @@ func TestLawReportsRepairWhatTheNetworkLost(t *testing.T) {
 }
 
 // lists returns a report with the lists of all partitions.
-func (f *fixture) lists(holder uint64) *Report {
-	report := &Report{Holder: holder}
+func (f *fixture) lists(requester uint64) *Report {
+	report := &Report{Requester: requester}
 	for partition := range partitions {
 		report.Lists = append(report.Lists, f.List(partition, f.now))
 	}
 	return report
 }
 
-func TestWhenTheHoldsOfASilentHolderEnd(t *testing.T) {
+func TestWhenTheHoldsOfASilentRequesterEnd(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		life transfer.Life
@@ -227,12 +227,12 @@ func TestWhenTheHoldsOfASilentHolderEnd(t *testing.T) {
 	} {
 		f := newFixture()
 		f.admit(t, take("a", slots, 1))
-		table, holders := newOwner()
-		holders.Receive(start, "holder", 2, f.lists(holderID))
+		table, requesters := newOwner()
+		requesters.Receive(start, "requester", 2, f.lists(requesterID))
 		var passed time.Duration
 		for table.Stats().Holds > 0 && passed < time.Minute {
 			passed += TendEvery
-			holders.Tend(start+int64(passed), func(int64, membership.NodeID) transfer.Life { return c.life })
+			requesters.Tend(start+int64(passed), func(int64, membership.NodeID) transfer.Life { return c.life })
 		}
 		if passed != c.want {
 			t.Errorf("%s: the hold ends after %v, want %v", c.name, passed, c.want)
@@ -241,7 +241,7 @@ func TestWhenTheHoldsOfASilentHolderEnd(t *testing.T) {
 }
 
 func TestSharesAddUpByNode(t *testing.T) {
-	_, holders := newOwner()
+	_, requesters := newOwner()
 	now := start + int64(2*time.Second)
 	for holds := 2; holds > 0; holds-- {
 		f := newFixture()
@@ -249,11 +249,11 @@ func TestSharesAddUpByNode(t *testing.T) {
 			f.admit(t, take("a", budget, 3), take("other", budget, 1))
 			f.now += int64(time.Second)
 		}
-		holders.Receive(now, membership.NodeID(fmt.Sprint("node", holds)), 1, f.lists(uint64(holds)))
+		requesters.Receive(now, membership.NodeID(fmt.Sprint("node", holds)), 1, f.lists(uint64(holds)))
 	}
 	id, partition := locate(0, []byte("a"))
 	want := []Share{{"node1", 1, 3, time.Second}, {"node2", 2, 6, 2 * time.Second}}
-	if got := holders.Shares(now, partition, id); !slices.Equal(got, want) {
+	if got := requesters.Shares(now, partition, id); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

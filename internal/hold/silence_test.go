@@ -12,7 +12,7 @@ import (
 	"github.com/ringlimit/ringlimit/owner/transfer"
 )
 
-// A holder reports at 0 and never again. Its heartbeats are missing from cut to healed.
+// A requester reports at 0 and never again. Its heartbeats are missing from cut to healed.
 func TestHeartbeatsStandInForReportsForAWhile(t *testing.T) {
 	const began, s = int64(1000 * time.Hour), time.Second
 	rule, err := algorithm.NewRule(limit.Spec{Algorithm: limit.Concurrency, Limit: 1})
@@ -26,15 +26,15 @@ func TestHeartbeatsStandInForReportsForAWhile(t *testing.T) {
 	} {
 		table := owner.NewTable(owner.Config{Partitions: 1})
 		table.SetPhase(0, owner.Holding)
-		holders := hold.NewHolders(table)
+		requesters := hold.NewRequesters(table)
 		held := owner.Hold{Serial: 1, State: owner.Running, ID: owner.Seed(1).ID([]byte("c")), Name: []byte("c"), Rule: rule, Units: 1}
-		holders.Receive(began, "b", 1, &hold.Report{Holder: 7, Lists: []owner.HoldList{{Last: 1, Holds: []owner.Hold{held}}}})
+		requesters.Receive(began, "b", 1, &hold.Report{Requester: 7, Lists: []owner.HoldList{{Last: 1, Holds: []owner.Hold{held}}}})
 		var at time.Duration
 		for life := (transfer.Life{Boot: 1}); table.Stats().Holds > 0 && at < time.Minute; {
 			if at += hold.TendEvery; at <= c.cut || at >= c.healed {
 				life.Heard = began + int64(at)
 			}
-			holders.Tend(began+int64(at), func(int64, membership.NodeID) transfer.Life { return life })
+			requesters.Tend(began+int64(at), func(int64, membership.NodeID) transfer.Life { return life })
 		}
 		if at != c.ends {
 			t.Errorf("%+v: the hold ends after %v", c, at)

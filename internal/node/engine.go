@@ -24,7 +24,7 @@ func (n *Node) newEngine(cluster *merging.Cluster) *engine.Engine {
 		Rules:      n.rules,
 		Counters:   n.router,
 		Recall:     n.router.Recall,
-		Holds:      n.holds.Holder.Registry(),
+		Holds:      n.holds.Requester.Registry(),
 		Now:        n.clock.Now,
 		HoldStore:  n.holds.Envoy,
 		Namer:      n.namer,

@@ -310,7 +310,7 @@ func TestCostsOnTheirWayAreHandedOff(t *testing.T) {
 		for _, id := range ids {
 			nodes[2].holds.Envoy.SettleAll(t.Context(), []descriptor.Settlement{{ID: id, Cost: 500}})
 		}
-		handoff := nodes[2].holds.Holder.Freeze()
+		handoff := nodes[2].holds.Requester.Freeze()
 		m.kill(2)
 		if !nodes[1].holds.Keeper.AdoptHolds(t.Context(), handoff) {
 			t.Fatal("the holds are not adopted")
@@ -329,7 +329,7 @@ func TestAnAdoptionThatCameTooLateIsUndone(t *testing.T) {
 		if err := nodes[2].Drain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		handoff := nodes[2].holds.Holder.Freeze()
+		handoff := nodes[2].holds.Requester.Freeze()
 		late, cancel := context.WithCancel(t.Context())
 		cancel()
 		for _, n := range nodes[:2] {
@@ -355,7 +355,7 @@ func TestANodeDoesNotTakeItsOwnHoldsBack(t *testing.T) {
 		n := holding(t, newMemory(), 1)[0]
 		defer stop(t, n)
 		keepCalls(t, n, time.Minute)
-		if n.holds.Keeper.AdoptHolds(t.Context(), n.holds.Holder.Freeze()) {
+		if n.holds.Keeper.AdoptHolds(t.Context(), n.holds.Requester.Freeze()) {
 			t.Error("the node adopts the holds that it is handing off")
 		}
 	})

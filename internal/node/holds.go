@@ -12,7 +12,7 @@ import (
 )
 
 // newHolds returns the holds of a node whose pool, driver and router exist.
-func (n *Node) newHolds(holders *holds.List) *holds.Service {
+func (n *Node) newHolds(requesters *holds.List) *holds.Service {
 	return holds.New(holds.Config{
 		Host:       holdHost{n},
 		Driver:     n.driver,
@@ -21,7 +21,7 @@ func (n *Node) newHolds(holders *holds.List) *holds.Service {
 		SplitWait:  max(n.cfg.SplitWait, 0),
 		NoPeers:    n.cfg.NoPorts,
 		Budget:     &n.recovery,
-		Holders:    holders,
+		Requesters: requesters,
 		Reports:    n.reports,
 		Table:      n.table,
 		Fallback:   n.fallback,

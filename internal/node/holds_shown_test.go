@@ -93,7 +93,7 @@ func TestLostSettlesAreShown(t *testing.T) {
 		for _, h := range holds {
 			h.Settle(2000)
 		}
-		n.holds.Holder.Repeat(n.clock.Now() + int64(DefaultSplitWait+2*time.Minute))
+		n.holds.Requester.Repeat(n.clock.Now() + int64(DefaultSplitWait+2*time.Minute))
 		m.heal(1)
 		// Only the tokens have a cost to lose.
 		if lost := holdMetrics(t, n)["settles_lost_total"]; lost < 1 || lost > 20 {

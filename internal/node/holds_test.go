@@ -164,7 +164,7 @@ func TestHoldsOutliveTheirOwners(t *testing.T) {
 	}
 }
 
-func TestHoldsEndWithTheirHolder(t *testing.T) {
+func TestHoldsEndWithTheirRequester(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		end    func(*testing.T, *memory, *Node)

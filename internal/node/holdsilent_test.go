@@ -14,7 +14,7 @@ import (
 )
 
 // Calls end before, while and after their holder counts as dead. Half of them are Envoy's, which reports each end once.
-func TestSettlesOutlastASilentHolder(t *testing.T) {
+func TestSettlesOutlastASilentRequester(t *testing.T) {
 	t.Parallel()
 	bubble.Test(t, func(t *testing.T) {
 		m := newMemory()

@@ -92,7 +92,7 @@ func newLocal(cfg Config) *local {
 		Capacity: cmp.Or(cfg.Capacity, forward.DefaultFallbackCapacity),
 		Denials:  denialsSize,
 	})
-	l.holds = hold.NewRegistry(hold.Config{Holder: holder, Partitions: 1, Locate: locate, Now: clock.Now, Send: l.settle})
+	l.holds = hold.NewRegistry(hold.Config{Requester: holder, Partitions: 1, Locate: locate, Now: clock.Now, Send: l.settle})
 	currentRules := cfg.Rules
 	if currentRules == nil {
 		none := new(rules.Set)

@@ -64,7 +64,7 @@ func newWorld(t tester, names rules.Names, file string) *world {
 	}
 	clock := func() int64 { return w.now.UnixNano() }
 	w.table = engine.NewTable(owner.Config{Partitions: 4, Now: clock, QuotaPercent: 80})
-	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
+	holds := hold.NewRegistry(hold.Config{Requester: 1, Partitions: 4, Locate: w.table.Locate, Now: clock, Send: func(owner.Call, bool) {}})
 	w.engine = engine.New(engine.Config{
 		Rules: w, Counters: w, Holds: holds, Now: clock, Namer: w.namer, NamerReady: namerReady, Privacy: policy, Denials: &w.denials,
 		Aliases:    &w.aliases,

@@ -36,7 +36,7 @@ func newRig(t *testing.T, memory int64) *rig {
 	r.queue = NewQueue(Config{Partitions: partitions, Memory: memory})
 	r.table = r.newTable()
 	r.registry = hold.NewRegistry(hold.Config{
-		Holder: 7, Partitions: partitions, Locate: locate, Now: func() int64 { return r.now },
+		Requester: 7, Partitions: partitions, Locate: locate, Now: func() int64 { return r.now },
 		Send: func(c owner.Call, _ bool) { r.deliver(c) },
 	})
 	r.queue.Connect(r.registry)

@@ -14,7 +14,7 @@ import (
 
 // EncodeHandoff returns one message of a hand-off.
 func EncodeHandoff(h *hold.Handoff) *peerpb.HoldHandoff {
-	m := &peerpb.HoldHandoff{Holder: h.Holder, Run: h.Run}
+	m := &peerpb.HoldHandoff{Holder: h.Requester, Run: h.Run}
 	indexes := map[*algorithm.Rule]uint32{}
 	indexOf := func(r *algorithm.Rule) uint32 {
 		index, known := indexes[r]
@@ -76,7 +76,7 @@ func (d *HandoffDecoder) Add(m *peerpb.HoldHandoff) error {
 		}
 		rules = append(rules, rule)
 	}
-	d.Handoff.Holder = m.GetHolder()
+	d.Handoff.Requester = m.GetHolder()
 	d.Handoff.Run = m.GetRun()
 	for _, encoded := range m.GetHolds() {
 		kept := hold.Kept{

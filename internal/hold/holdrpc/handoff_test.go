@@ -29,7 +29,7 @@ func someHandoff(t *testing.T) *hold.Handoff {
 	}
 	slots := rule("parallel", limit.Spec{Algorithm: limit.Concurrency, Limit: 5})
 	tokens := rule("tokens", limit.Spec{Algorithm: limit.FixedWindow, Limit: 9000, Window: time.Hour})
-	return &hold.Handoff{Holder: 1 << 63, Run: "ABCDEFGH", Holds: []hold.Kept{
+	return &hold.Handoff{Requester: 1 << 63, Run: "ABCDEFGH", Holds: []hold.Kept{
 		{ID: "a.running", TTL: time.Minute, Parts: []hold.Part{
 			{Serial: 1, Counter: []byte("hashed\xff\x00"), Rule: slots, Units: 1, Age: time.Second},
 			{Serial: 65, Counter: []byte("tokens"), Rule: tokens, Units: 2000, Cost: 2000, Weight: 10, Age: time.Second},
@@ -46,7 +46,7 @@ func TestAHandoffSurvivesTheWire(t *testing.T) {
 	for size := 1; size <= len(sent.Holds); size++ {
 		var d HandoffDecoder
 		for holds := range slices.Chunk(sent.Holds, size) {
-			wire, err := proto.Marshal(EncodeHandoff(&hold.Handoff{Holder: sent.Holder, Run: sent.Run, Holds: holds}))
+			wire, err := proto.Marshal(EncodeHandoff(&hold.Handoff{Requester: sent.Requester, Run: sent.Run, Holds: holds}))
 			if err != nil {
 				t.Fatal(err)
 			}

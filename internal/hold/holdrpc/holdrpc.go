@@ -1,4 +1,4 @@
-// Package holdrpc is internal machinery that encodes holds, for hand-overs and for the reports of their holders.
+// Package holdrpc is internal machinery that encodes holds, for hand-overs and for the reports of their requesters.
 //
 // This package carries no promise of compatibility.
 package holdrpc

@@ -29,11 +29,11 @@ func (k *Keeper) AdoptHolds(ctx context.Context, handoff *hold.Handoff) bool {
 	return true
 }
 
-// adopt returns the holder that has the holds from now on, or nil if this node is leaving.
-func (k *Keeper) adopt(handoff *hold.Handoff) *Holder {
+// adopt returns the requester that has the holds from now on, or nil if this node is leaving.
+func (k *Keeper) adopt(handoff *hold.Handoff) *Requester {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	h := k.holders.ofRun(handoff.Run)
+	h := k.requesters.ofRun(handoff.Run)
 	if h != nil { // the answer to an earlier attempt was lost
 		if h == k.own || h.kept.adoptedBy() != "" { // the holds have come back, because their adopter leaves too
 			return nil
@@ -44,36 +44,36 @@ func (k *Keeper) adopt(handoff *hold.Handoff) *Holder {
 	if k.leaving {
 		return nil
 	}
-	h = newAdoptedHolder(k.cfg, k.owner, handoff)
+	h = newAdoptedRequester(k.cfg, k.owner, handoff)
 	h.offers = 1
 	h.start()
-	k.holders.add(h)
+	k.requesters.add(h)
 	h.registry.Relocate()
 	return h
 }
 
 // abandon undoes an adoption whose sender has stopped waiting, and turns to another node. A second copy of
 // a hold would keep its slot after the first copy is settled, and would be charged again when it expires.
-func (k *Keeper) abandon(h *Holder) {
+func (k *Keeper) abandon(h *Requester) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	h.offers--
 	if h.offers == 0 && !k.leaving {
-		k.holders.remove(h)
+		k.requesters.remove(h)
 		k.abandoned = append(k.abandoned, h)
 	}
 }
 
-// retireHolders stops the adopted holders that were abandoned, or whose holds have all ended. It runs in the
-// goroutine of Service.Run, because a holder must not be stopped while it is being tended.
-func (k *Keeper) retireHolders() {
+// retireRequesters stops the adopted requesters that were abandoned, or whose holds have all ended. It runs in the
+// goroutine of Service.Run, because a requester must not be stopped while it is being tended.
+func (k *Keeper) retireRequesters() {
 	k.stopAbandoned()
-	for _, h := range k.holders.all() {
+	for _, h := range k.requesters.all() {
 		if h == k.own || !h.isEmpty() {
 			continue
 		}
 		k.mu.Lock()
-		k.holders.remove(h)
+		k.requesters.remove(h)
 		k.mu.Unlock()
 		h.stop()
 	}

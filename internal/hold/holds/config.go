@@ -28,7 +28,7 @@ type Config struct {
 	NoPeers   bool          // the node never meets another node
 
 	Budget     *recovery.Budget // limits the repeated reports
-	Holders    *List            // an empty list, which the Service fills
+	Requesters *List            // an empty list, which the Service fills
 	Reports    *reports.Queue   // what on_failure has allowed, and the refunds for denied requests
 	Table      *owner.Table     // the counters that this node owns
 	Fallback   *shares.Table    // the counters of on_failure

@@ -15,7 +15,7 @@ func (s *Service) ForgetReports(ids []owner.ID) {
 	for _, id := range ids {
 		s.cfg.Table.NoteReset(now, id)
 		s.cfg.Reports.Forget(id)
-		for _, h := range s.cfg.Holders.all() {
+		for _, h := range s.cfg.Requesters.all() {
 			h.registry.DropCharges(id, s.cfg.Partition(id.Hi))
 		}
 	}

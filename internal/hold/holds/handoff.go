@@ -27,20 +27,20 @@ const (
 	handOffTime = 6 * time.Second
 )
 
-// leave stops adopting holds, and makes all holders leave.
+// leave stops adopting holds, and makes all requesters leave.
 func (k *Keeper) leave(ctx context.Context) {
 	k.mu.Lock()
 	k.leaving = true
 	k.mu.Unlock()
 	var leaving sync.WaitGroup
-	for _, h := range k.holders.all() {
+	for _, h := range k.requesters.all() {
 		leaving.Go(func() { h.leave(ctx) })
 	}
 	leaving.Wait()
 }
 
 // leave settles the holds that have no id, and hands off the others. It settles those too if no node adopts them.
-func (h *Holder) leave(ctx context.Context) {
+func (h *Requester) leave(ctx context.Context) {
 	h.kept.close()
 	h.registry.SettleAll()
 	h.awaitSettles(ctx)
@@ -63,15 +63,15 @@ func (h *Holder) leave(ctx context.Context) {
 }
 
 // Freeze returns what another node has to take over: the kept holds, and the costs that are still on their way.
-// Settles and renewals of the kept holds wait from now on, until the holder has left.
-func (h *Holder) Freeze() *hold.Handoff {
+// Settles and renewals of the kept holds wait from now on, until the requester has left.
+func (h *Requester) Freeze() *hold.Handoff {
 	now := h.cfg.Now()
 	movable := h.kept.freeze(now)
-	return &hold.Handoff{Holder: h.id, Run: h.kept.run, Holds: append(movable, h.registry.ExportCosts(now)...)}
+	return &hold.Handoff{Requester: h.id, Run: h.kept.run, Holds: append(movable, h.registry.ExportCosts(now)...)}
 }
 
 // awaitSettles waits up to settleTime for the owners to acknowledge all Settles. It gives up if there is no owner.
-func (h *Holder) awaitSettles(ctx context.Context) {
+func (h *Requester) awaitSettles(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	ticker := time.NewTicker(time.Millisecond)
@@ -86,7 +86,7 @@ func (h *Holder) awaitSettles(ctx context.Context) {
 }
 
 // handOff returns the node that has adopted the holds, or "" if there are no holds or no node has adopted them.
-func (h *Holder) handOff(ctx context.Context, handoff *hold.Handoff) membership.NodeID {
+func (h *Requester) handOff(ctx context.Context, handoff *hold.Handoff) membership.NodeID {
 	if len(handoff.Holds) == 0 {
 		return ""
 	}
@@ -100,7 +100,7 @@ func (h *Holder) handOff(ctx context.Context, handoff *hold.Handoff) membership.
 		if len(candidates) == 0 {
 			break
 		}
-		// The holder's id is random, so the holds of different nodes spread over the cluster.
+		// The requester's id is random, so the holds of different nodes spread over the cluster.
 		adopter := candidates[(h.id+uint64(failures))%uint64(len(candidates))]
 		err := h.offer(ctx, adopter, handoff)
 		switch {
@@ -121,7 +121,7 @@ func (h *Holder) handOff(ctx context.Context, handoff *hold.Handoff) membership.
 	return ""
 }
 
-func (h *Holder) offer(ctx context.Context, to membership.NodeID, handoff *hold.Handoff) error {
+func (h *Requester) offer(ctx context.Context, to membership.NodeID, handoff *hold.Handoff) error {
 	ctx, cancel := context.WithTimeout(ctx, adoptTime+time.Duration(len(handoff.Holds))*adoptTimePerHold)
 	defer cancel()
 	return h.cfg.Peers.AdoptHolds(ctx, to, handoff)
@@ -129,7 +129,7 @@ func (h *Holder) offer(ctx context.Context, to membership.NodeID, handoff *hold.
 
 // adopters returns the other owners that serve, except those that have declined. While all nodes stop, the only
 // such owner is the stand-in.
-func (h *Holder) adopters(declined []membership.NodeID) (all []membership.NodeID) {
+func (h *Requester) adopters(declined []membership.NodeID) (all []membership.NodeID) {
 	for _, m := range h.cfg.Driver.Records() {
 		serves := m.Owner && m.State == membership.Serving && h.cfg.isAlive(m.ID)
 		if serves && m.ID != h.cfg.self() && !slices.Contains(declined, m.ID) {

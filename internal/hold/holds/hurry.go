@@ -33,7 +33,7 @@ func (s *Service) hurryReports(ctx context.Context) {
 func (s *Service) hurry(ctx context.Context) {
 	ticker := time.NewTicker(hurryEvery)
 	defer ticker.Stop()
-	queue, registry := s.cfg.Reports, s.Holder.registry
+	queue, registry := s.cfg.Reports, s.Requester.registry
 	for range int(hold.ShortStall / hurryEvery) {
 		select {
 		case <-ticker.C:
@@ -49,6 +49,6 @@ func (s *Service) hurry(ctx context.Context) {
 			continue // a stall looks like an overload at first
 		}
 		queue.Send(now)
-		s.Holder.Repeat(now)
+		s.Requester.Repeat(now)
 	}
 }

@@ -17,19 +17,19 @@ import (
 // A Keeper keeps holds by id for callers in other processes: the holds that this node has made, and those that
 // it has adopted from nodes that left. It implements peerrpc.Keeper.
 type Keeper struct {
-	cfg     *Config
-	owner   *Owner
-	own     *Holder
-	holders *List // own, and the adopted holders
+	cfg        *Config
+	owner      *Owner
+	own        *Requester
+	requesters *List // own, and the adopted requesters
 
-	mu        sync.Mutex // held to change holders
-	leaving   bool       // the node is handing off its holds, and adopts no more
-	abandoned []*Holder  // were taken off the list, and have yet to be stopped
+	mu        sync.Mutex   // held to change requesters
+	leaving   bool         // the node is handing off its holds, and adopts no more
+	abandoned []*Requester // were taken off the list, and have yet to be stopped
 }
 
-func newKeeper(cfg *Config, owner *Owner, own *Holder) *Keeper {
-	cfg.Holders.add(own)
-	return &Keeper{cfg: cfg, owner: owner, own: own, holders: cfg.Holders}
+func newKeeper(cfg *Config, owner *Owner, own *Requester) *Keeper {
+	cfg.Requesters.add(own)
+	return &Keeper{cfg: cfg, owner: owner, own: own, requesters: cfg.Requesters}
 }
 
 // Keep returns an id for a hold, and settles the hold with limit.AsHeld if nobody renews or settles it within ttl.
@@ -71,7 +71,7 @@ func (k *Keeper) update(ctx context.Context, id string, u peerrpc.HoldUpdate) er
 		return nil
 	}
 	_, run, _ := parseID(id)
-	h := k.holders.ofRun(run)
+	h := k.requesters.ofRun(run)
 	switch {
 	case h == nil:
 		return errElsewhere
@@ -84,15 +84,15 @@ func (k *Keeper) update(ctx context.Context, id string, u peerrpc.HoldUpdate) er
 // FindHolds returns the runs whose holds this node keeps or has handed off, and the node that has each.
 func (k *Keeper) FindHolds() map[string]membership.NodeID {
 	runs := map[string]membership.NodeID{}
-	for _, h := range k.holders.all() {
+	for _, h := range k.requesters.all() {
 		runs[h.kept.run] = cmp.Or(h.kept.adoptedBy(), k.cfg.self())
 	}
 	return runs
 }
 
-// stop stops all holders.
+// stop stops all requesters.
 func (k *Keeper) stop() {
-	for _, h := range k.holders.all() {
+	for _, h := range k.requesters.all() {
 		h.stop()
 	}
 	k.stopAbandoned()

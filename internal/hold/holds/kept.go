@@ -52,8 +52,8 @@ func newKept(run string, registry *hold.Registry, now func() int64) *kept {
 
 // registered returns the holds of registries that make up h.
 func registered(h *limit.Hold) (all []*hold.Hold) {
-	for _, holder := range h.Holders() {
-		if one, ok := holder.(*hold.Hold); ok {
+	for _, settler := range h.Settlers() {
+		if one, ok := settler.(*hold.Hold); ok {
 			all = append(all, one)
 		}
 	}
@@ -214,7 +214,7 @@ func (k *kept) close() {
 }
 
 // freeze stops all changes until end is called, and returns the holds that another node can adopt. It settles
-// the holds that a program has wrapped in a limit.Holder of its own, because those cannot move.
+// the holds that a program has wrapped in a limit.Requester of its own, because those cannot move.
 func (k *kept) freeze(now int64) (movable []hold.Kept) {
 	k.mu.Lock()
 	k.state = max(k.state, frozen)
@@ -233,8 +233,8 @@ func (k *kept) freeze(now int64) (movable []hold.Kept) {
 }
 
 func (k *kept) export(h *limit.Hold, now int64) (all []hold.Part, ok bool) {
-	for _, holder := range h.Holders() {
-		one, ok := holder.(*hold.Hold)
+	for _, settler := range h.Settlers() {
+		one, ok := settler.(*hold.Hold)
 		if !ok {
 			return nil, false
 		}

@@ -7,22 +7,22 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A List has the holders of a node: its own, and one for each run of another node whose holds it has adopted.
+// A List has the requesters of a node: its own, and one for each run of another node whose holds it has adopted.
 // It implements transfer.Registry. It is separate from the Service because the driver needs the List, and the
 // Service needs the driver.
 //
 // The zero value is an empty list. Readers take no lock, and Keeper.mu serializes changes.
 type List struct {
-	holders atomic.Pointer[[]*Holder] // the slice is replaced, never changed
-	leaving atomic.Bool               // Service.Leave has begun
+	requesters atomic.Pointer[[]*Requester] // the slice is replaced, never changed
+	leaving    atomic.Bool                  // Service.Leave has begun
 }
 
-// Has reports whether any holder has holds in a partition.
+// Has reports whether any requester has holds in a partition.
 func (l *List) Has(partition int) bool {
-	return slices.ContainsFunc(l.all(), func(h *Holder) bool { return h.registry.Has(partition) })
+	return slices.ContainsFunc(l.all(), func(h *Requester) bool { return h.registry.Has(partition) })
 }
 
-// PartitionsWithHolds returns the partitions in which any holder has a hold that is not just a charge. A partition may
+// PartitionsWithHolds returns the partitions in which any requester has a hold that is not just a charge. A partition may
 // appear more than once.
 func (l *List) PartitionsWithHolds() (partitions []int) {
 	for _, h := range l.all() {
@@ -31,7 +31,7 @@ func (l *List) PartitionsWithHolds() (partitions []int) {
 	return partitions
 }
 
-// Len returns the number of holds of all holders.
+// Len returns the number of holds of all requesters.
 func (l *List) Len() int {
 	n := 0
 	for _, h := range l.all() {
@@ -40,7 +40,7 @@ func (l *List) Len() int {
 	return n
 }
 
-// In returns the holds that all holders have in a partition.
+// In returns the holds that all requesters have in a partition.
 func (l *List) In(partition int, now int64) (held []owner.Hold) {
 	for _, h := range l.all() {
 		held = append(held, h.registry.In(partition, now)...)
@@ -48,17 +48,17 @@ func (l *List) In(partition int, now int64) (held []owner.Hold) {
 	return held
 }
 
-// all returns the holders. The caller must not change the slice.
-func (l *List) all() []*Holder {
-	holders := l.holders.Load()
-	if holders == nil {
+// all returns the requesters. The caller must not change the slice.
+func (l *List) all() []*Requester {
+	requesters := l.requesters.Load()
+	if requesters == nil {
 		return nil
 	}
-	return *holders
+	return *requesters
 }
 
-// ofRun returns the holder that has the holds of a run, or nil.
-func (l *List) ofRun(run string) *Holder {
+// ofRun returns the requester that has the holds of a run, or nil.
+func (l *List) ofRun(run string) *Requester {
 	for _, h := range l.all() {
 		if h.kept.run == run {
 			return h
@@ -67,12 +67,12 @@ func (l *List) ofRun(run string) *Holder {
 	return nil
 }
 
-func (l *List) add(h *Holder) {
-	holders := append(slices.Clone(l.all()), h)
-	l.holders.Store(&holders)
+func (l *List) add(h *Requester) {
+	requesters := append(slices.Clone(l.all()), h)
+	l.requesters.Store(&requesters)
 }
 
-func (l *List) remove(h *Holder) {
-	holders := slices.DeleteFunc(slices.Clone(l.all()), func(other *Holder) bool { return other == h })
-	l.holders.Store(&holders)
+func (l *List) remove(h *Requester) {
+	requesters := slices.DeleteFunc(slices.Clone(l.all()), func(other *Requester) bool { return other == h })
+	l.requesters.Store(&requesters)
 }

@@ -105,7 +105,7 @@ func (r *relay) route(u *holdUpdate) map[membership.NodeID][]string {
 		case !ok:
 			u.unknown = append(u.unknown, id)
 			continue
-		case r.local.holders.ofRun(run) != nil:
+		case r.local.requesters.ofRun(run) != nil:
 			node = r.cfg.self()
 		case known[run] != "":
 			node = known[run]

@@ -45,7 +45,7 @@ type pair struct {
 func (p *pair) service() *Service {
 	now := func() int64 { return time.Now().UnixNano() }
 	return New(Config{
-		Host: p, Driver: p, Peers: p, Holders: new(List), Partitions: 1, Now: now,
+		Host: p, Driver: p, Peers: p, Requesters: new(List), Partitions: 1, Now: now,
 		Table:   owner.NewTable(owner.Config{Partitions: 1, Memory: 1 << 20, Now: now}),
 		Reports: reports.NewQueue(reports.Config{Partitions: 1}),
 		Logger:  slog.New(slog.DiscardHandler),

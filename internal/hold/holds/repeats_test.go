@@ -58,10 +58,10 @@ func TestRepeatedReportsArrive(t *testing.T) {
 		{"a starved node and a dead owner", true, slowOwners{capacity: reports, dead: testPartitions - 4}, 2 * time.Second, false},
 	} {
 		now := int64(1000 * time.Hour)
-		h := &Holder{cfg: &Config{Budget: new(recovery.Budget), Router: test.owners, Holders: new(List), Now: func() int64 { return now }}}
+		h := &Requester{cfg: &Config{Budget: new(recovery.Budget), Router: test.owners, Requesters: new(List), Now: func() int64 { return now }}}
 		h.cfg.Budget.SetStarved(now, test.starved)
-		h.registry = hold.NewRegistry(hold.Config{Holder: 7, Partitions: testPartitions, Locate: locate, Now: func() int64 { return now }})
-		h.cfg.Holders.leaving.Store(test.leaving)
+		h.registry = hold.NewRegistry(hold.Config{Requester: 7, Partitions: testPartitions, Locate: locate, Now: func() int64 { return now }})
+		h.cfg.Requesters.leaving.Store(test.leaving)
 		undeliverable := 0
 		for i := range reports {
 			name := fmt.Append(nil, "client-", i)

@@ -94,7 +94,7 @@ func (r *reporter) stop() {
 func (r *reporter) reconcile(ctx context.Context, with membership.NodeID, report *hold.Report) {
 	differing := r.send(ctx, with, report)
 	for len(differing) > 0 && ctx.Err() == nil {
-		lists := &hold.Report{Holder: report.Holder}
+		lists := &hold.Report{Requester: report.Requester}
 		for n := 0; n < holdsPerMessage && len(differing) > 0; differing = differing[1:] {
 			list := r.registry.List(differing[0], r.cfg.Now())
 			lists.Lists = append(lists.Lists, list)

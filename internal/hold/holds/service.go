@@ -1,8 +1,8 @@
 // Package holds connects the holds of one node to its cluster. Package hold has the bookkeeping, without a clock
 // or a network, and internal/hold/DESIGN.md explains the protocol. A node has three roles:
 //
-//   - A [Holder] tells the owners of counters which requests are running, and what they have cost.
-//   - The [Owner] counts the holds that all holders have on this node's counters.
+//   - A [Requester] tells the owners of counters which requests are running, and what they have cost.
+//   - The [Owner] counts the holds that all requesters have on this node's counters.
 //   - The [Keeper] keeps holds by id for callers in other processes. When the node leaves, it hands off those
 //     holds to the Keeper of another node.
 //
@@ -24,10 +24,10 @@ import (
 
 // A Service manages the holds of one node. It is safe for concurrent use.
 type Service struct {
-	Holder *Holder // of the requests that this node admits
-	Owner  *Owner
-	Keeper *Keeper
-	Envoy  *Envoy
+	Requester *Requester // of the requests that this node admits
+	Owner     *Owner
+	Keeper    *Keeper
+	Envoy     *Envoy
 
 	cfg   *Config
 	relay *relay
@@ -41,9 +41,9 @@ type Service struct {
 func New(cfg Config) *Service {
 	s := &Service{cfg: &cfg}
 	s.Owner = newOwner(s.cfg)
-	s.Holder = newOwnHolder(s.cfg, s.Owner)
-	cfg.Reports.Connect(s.Holder.registry)
-	s.Keeper = newKeeper(s.cfg, s.Owner, s.Holder)
+	s.Requester = newOwnRequester(s.cfg, s.Owner)
+	cfg.Reports.Connect(s.Requester.registry)
+	s.Keeper = newKeeper(s.cfg, s.Owner, s.Requester)
 	s.relay = newRelay(s.cfg, s.Keeper)
 	s.Envoy = newEnvoy(s.Keeper, s.relay, cfg.Logger)
 	return s
@@ -51,7 +51,7 @@ func New(cfg Config) *Service {
 
 // Run repeats costs, sends reports and expires the holds of dead nodes, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
-	s.Holder.start()
+	s.Requester.start()
 	defer s.Keeper.stop()
 	var hurrying sync.WaitGroup
 	hurrying.Go(func() { s.hurryReports(ctx) })
@@ -85,20 +85,20 @@ const longestGap = int64(10 * hold.TendEvery)
 
 func (s *Service) tend(now int64) {
 	if now-s.tended > longestGap {
-		for _, h := range s.cfg.Holders.all() {
+		for _, h := range s.cfg.Requesters.all() {
 			h.kept.resetTimers()
 		}
 	}
 	s.tended = now
-	s.Keeper.retireHolders()
+	s.Keeper.retireRequesters()
 	s.cfg.Reports.Send(now)
 	s.warnOfDroppedReports(now)
-	for _, h := range s.cfg.Holders.all() {
+	for _, h := range s.cfg.Requesters.all() {
 		h.Repeat(now)
 		h.reporter.report(now)
 	}
 	s.Owner.Tend(now)
-	s.cfg.Fallback.TendHolds(now, s.Holder.id)
+	s.cfg.Fallback.TendHolds(now, s.Requester.id)
 }
 
 // Settle settles the hold with that id, at whichever node keeps it, and waits until the owners of its counters
@@ -115,21 +115,21 @@ func (s *Service) Renew(ctx context.Context, ids []string, ttl time.Duration) (u
 	return s.relay.update(ctx, peerrpc.HoldUpdate{IDs: ids, TTL: ttl})
 }
 
-// Len returns the number of holds of counters that this node has as a holder.
-func (s *Service) Len() int { return s.cfg.Holders.Len() }
+// Len returns the number of holds of counters that this node has as a requester.
+func (s *Service) Len() int { return s.cfg.Requesters.Len() }
 
 // Relocate moves all holds to the partitions that their counters have after a change of the seed.
 func (s *Service) Relocate() {
-	for _, h := range s.cfg.Holders.all() {
+	for _, h := range s.cfg.Requesters.all() {
 		h.registry.Relocate()
 	}
 }
 
-// Leave ends this node's part as a holder. The holds of its own process end with it, and cost what they hold.
+// Leave ends this node's part as a requester. The holds of its own process end with it, and cost what they hold.
 // The holds of callers in other processes go to another node. If no node adopts them, they end too. Each step
 // has its own time limit.
 func (s *Service) Leave(ctx context.Context) {
-	s.cfg.Holders.leaving.Store(true)
+	s.cfg.Requesters.leaving.Store(true)
 	s.Envoy.flush(ctx)
 	s.flushReports(ctx)
 	s.Keeper.leave(ctx)

@@ -47,7 +47,7 @@ func bubbleClock() int64 { return time.Now().UnixNano() }
 func newLone(t *testing.T, clock func() int64, entries ...rules.Entry) *lone {
 	t.Helper()
 	l := &lone{set: rulestest.MustNew(entries...), table: engine.NewTable(owner.Config{Partitions: 1, Now: clock})}
-	holds := hold.NewRegistry(hold.Config{Holder: 1, Partitions: 1, Locate: l.table.Locate, Now: clock, Send: func(c owner.Call, _ bool) {
+	holds := hold.NewRegistry(hold.Config{Requester: 1, Partitions: 1, Locate: l.table.Locate, Now: clock, Send: func(c owner.Call, _ bool) {
 		_ = l.DecideAll(t.Context(), []owner.Call{c}, make([]limit.Verdict, 1))
 		l.steps.Holds.Acknowledge(c.Hold.Serial)
 	}})

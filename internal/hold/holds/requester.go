@@ -14,9 +14,9 @@ import (
 	"github.com/ringlimit/ringlimit/owner"
 )
 
-// A Holder gives one hold.Registry a clock and a network. A node has a holder for its own requests, and another
+// A Requester gives one hold.Registry a clock and a network. A node has a requester for its own requests, and another
 // for each run of a node whose holds it has adopted.
-type Holder struct {
+type Requester struct {
 	cfg      *Config
 	id       uint64 // by which owners know the holds
 	registry *hold.Registry
@@ -30,14 +30,14 @@ type Holder struct {
 	sending sync.WaitGroup
 }
 
-// newOwnHolder returns the holder of the requests that this node admits.
-func newOwnHolder(cfg *Config, local *Owner) *Holder {
-	return newHolder(cfg, local, rand.Uint64(), newRunTag(), hold.NewRegistry)
+// newOwnRequester returns the requester of the requests that this node admits.
+func newOwnRequester(cfg *Config, local *Owner) *Requester {
+	return newRequester(cfg, local, rand.Uint64(), newRunTag(), hold.NewRegistry)
 }
 
-// newAdoptedHolder returns a holder that continues the holds of another node.
-func newAdoptedHolder(cfg *Config, local *Owner, handoff *hold.Handoff) *Holder {
-	h := newHolder(cfg, local, handoff.Holder, handoff.Run, hold.NewAdopter)
+// newAdoptedRequester returns a requester that continues the holds of another node.
+func newAdoptedRequester(cfg *Config, local *Owner, handoff *hold.Handoff) *Requester {
+	h := newRequester(cfg, local, handoff.Requester, handoff.Run, hold.NewAdopter)
 	for i := range handoff.Holds {
 		k := &handoff.Holds[i]
 		adopted := &keptHold{settled: k.Settled}
@@ -51,12 +51,12 @@ func newAdoptedHolder(cfg *Config, local *Owner, handoff *hold.Handoff) *Holder 
 	return h
 }
 
-func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry func(hold.Config) *hold.Registry) *Holder {
-	h := &Holder{cfg: cfg, id: id, answers: batch.NewInbox()}
+func newRequester(cfg *Config, local *Owner, id uint64, run string, newRegistry func(hold.Config) *hold.Registry) *Requester {
+	h := &Requester{cfg: cfg, id: id, answers: batch.NewInbox()}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	h.registry = newRegistry(hold.Config{
 		SplitWait:  cfg.SplitWait,
-		Holder:     id,
+		Requester:  id,
 		Partitions: cfg.Partitions,
 		Locate:     cfg.Locate,
 		Now:        cfg.Now,
@@ -72,14 +72,14 @@ func newHolder(cfg *Config, local *Owner, id uint64, run string, newRegistry fun
 }
 
 // Registry returns the registry in which an engine enters the holds of its requests.
-func (h *Holder) Registry() *hold.Registry { return h.registry }
+func (h *Requester) Registry() *hold.Registry { return h.registry }
 
-func (h *Holder) isEmpty() bool { return h.registry.Len() == 0 && h.kept.isEmpty() }
+func (h *Requester) isEmpty() bool { return h.registry.Len() == 0 && h.kept.isEmpty() }
 
-func (h *Holder) start() { h.sending.Go(h.receive) }
+func (h *Requester) start() { h.sending.Go(h.receive) }
 
-// stop forgets the ids of the holds, and waits for the holder's goroutines.
-func (h *Holder) stop() {
+// stop forgets the ids of the holds, and waits for the requester's goroutines.
+func (h *Requester) stop() {
 	h.kept.end()
 	h.reporter.stop()
 	h.cancel()
@@ -87,14 +87,14 @@ func (h *Holder) stop() {
 }
 
 // send makes the first attempt to deliver a Settle.
-func (h *Holder) send(c owner.Call, fallback bool) {
+func (h *Requester) send(c owner.Call, fallback bool) {
 	if h.cfg.Host.HasStopped() || h.cfg.Router.Settle(c, fallback, h.answers) {
 		h.registry.Acknowledge(c.Hold.Serial)
 	}
 }
 
 // acknowledge takes the answer to a Settle.
-func (h *Holder) acknowledge(serial uint64, err error) {
+func (h *Requester) acknowledge(serial uint64, err error) {
 	switch {
 	case err == nil:
 		h.registry.Acknowledge(serial)
@@ -103,8 +103,8 @@ func (h *Holder) acknowledge(serial uint64, err error) {
 	}
 }
 
-// receive takes the answers to first attempts until the holder stops.
-func (h *Holder) receive() {
+// receive takes the answers to first attempts until the requester stops.
+func (h *Requester) receive() {
 	var arrived []batch.Arrival
 	for {
 		select {
@@ -121,8 +121,8 @@ func (h *Holder) receive() {
 
 // due returns the Settles to repeat. The budget does not apply while the node leaves, because the node has no more
 // checks to protect, and this may be its last chance to send the reports.
-func (h *Holder) due(now int64) (again []owner.Call, lost int) {
-	if h.cfg.Holders.leaving.Load() {
+func (h *Requester) due(now int64) (again []owner.Call, lost int) {
+	if h.cfg.Requesters.leaving.Load() {
 		return h.registry.Due(now)
 	}
 	allowed := int(h.cfg.Budget.Available(now) / recovery.Report)
@@ -136,7 +136,7 @@ func (h *Holder) due(now int64) (again []owner.Call, lost int) {
 }
 
 // Repeat sends the unanswered Settles again, and gives up those that are too old.
-func (h *Holder) Repeat(now int64) {
+func (h *Requester) Repeat(now int64) {
 	again, lost := h.due(now)
 	if lost > 0 {
 		h.cfg.Lost(lost)
