@@ -16,7 +16,7 @@ var errTooManyLimits = fmt.Errorf("a Limiter has at most %d limits with differen
 
 // declaredLimits remembers the limits of a program, to catch two limits that have the same name by mistake.
 type declaredLimits struct {
-	mu       sync.Mutex
+	mu       sync.RWMutex
 	first    map[limitName]counting
 	earliest *limit.CallerLimit
 }
@@ -41,9 +41,16 @@ func countingOf(l *limit.CallerLimit) counting {
 // add records a limit, and returns how the first limit with its name counts.
 func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 	name := limitName{name: l.Name, concurrency: l.Algorithm == limit.Concurrency}
+	d.mu.RLock()
+	first, known := d.first[name]
+	d.mu.RUnlock()
+	if known {
+		return first, nil
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if first, ok := d.first[name]; ok {
+	first, known = d.first[name]
+	if known {
 		return first, nil
 	}
 	if len(d.first) >= mostDeclared {
@@ -60,8 +67,8 @@ func (d *declaredLimits) add(l *limit.CallerLimit) (counting, error) {
 
 // has reports whether the program has used a limit with this name.
 func (d *declaredLimits) has(name string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	d.mu.RLock()
+	defer d.mu.RUnlock()
 	_, isRate := d.first[limitName{name: name}]
 	_, isConcurrency := d.first[limitName{name: name, concurrency: true}]
 	return isRate || isConcurrency
@@ -69,8 +76,8 @@ func (d *declaredLimits) has(name string) bool {
 
 // example returns a limit that the program has declared or used, or nil if there is none. Do not change the limit.
 func (d *declaredLimits) example() *limit.CallerLimit {
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	d.mu.RLock()
+	defer d.mu.RUnlock()
 	return d.earliest
 }
 
