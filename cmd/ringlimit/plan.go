@@ -16,6 +16,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/plan"
 	"github.com/ringlimit/ringlimit/internal/plan/report"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 )
 
 // planFlags are those of the command plan.
@@ -98,7 +99,7 @@ func (c *command) runPlan(ctx context.Context, p *planFlags, logs []string) erro
 	}
 	if q.Rules == nil {
 		page.Title = "What the proposed limits would have done"
-		if q.Rules, err = rules.Parse("the proposal", []byte(page.Proposal)); err != nil {
+		if q.Rules, err = rules.ParseToStore("the proposal", []byte(page.Proposal), upgrade.Measure); err != nil {
 			return err
 		}
 	}

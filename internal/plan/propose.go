@@ -15,6 +15,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/plan/accesslog"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/match"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -135,7 +136,7 @@ func (t *Traffic) sortByClient(ctx context.Context, wish Wish, p *proposal, l *l
 		c.spec = limit.Spec{Algorithm: limit.TokenBucket, Limit: 1, Window: time.Second}
 	}
 	p.write(&b)
-	set, err := rules.Parse("the proposal", []byte(b.String()))
+	set, err := rules.ParseToStore("the proposal", []byte(b.String()), upgrade.Measure)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/ringlimit/ringlimit/internal/counter"
+	"github.com/ringlimit/ringlimit/internal/upgrade"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -35,7 +36,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte(tierOf(`route_pattern: "/a{.format}", costs: {"/a{.format}": 2}`, `route_pattern: /a.json`)), "GET /a.xml")
 	f.Add([]byte("''''"+strings.Repeat(">", 2100)+"''''se"), "") // the parser repeats it in its message
 	f.Fuzz(func(t *testing.T, data []byte, route string) {
-		s, err := Parse("rules.yaml", data)
+		s, err := ParseToStore("rules.yaml", data, upgrade.Measure)
 		if err != nil {
 			checkExplained(t, err)
 			return

@@ -36,7 +36,9 @@ func (s *Table) addUnverifiedEntry(req *limit.Request, c *customer.Customer, nam
 	if m.withEntry == nil {
 		m.withEntry = new(Matches)
 	}
-	if err := s.match(req, &verified, entry, name, m.withEntry); err != nil {
+	verifiedReq := *req
+	verifiedReq.UnverifiedIP = false
+	if err := s.match(&verifiedReq, &verified, entry, name, m.withEntry); err != nil {
 		return err
 	}
 	for _, w := range m.withEntry.Winners {

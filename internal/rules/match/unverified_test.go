@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/advice/explain"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -81,5 +82,23 @@ func TestAnAPIKeyCannotNameTheEntryOfANetwork(t *testing.T) {
 		if got := matchAll(t, s, limit.Request{Key: id, IP: netip.MustParseAddr("198.51.100.7"), Claimed: true, Secret: true}); len(got) > 0 {
 			t.Errorf("the key %s gets the rule %s", id, got[0].Rule.Name)
 		}
+	}
+}
+
+func TestAnUnverifiedAddressKeepsTheUsageOfItsRenamedCounter(t *testing.T) {
+	const file = "tiers: {default: []}\nclients: {192.0.2.0/24: {rules: [%s]}}"
+	before := parse(t, fmt.Sprintf(file, hourly("own", 1)))
+	after := parse(t, fmt.Sprintf(file, hourly("own", 1, "counter: shared")))
+	name := EntityName{Kind: ClientEntity, Name: "192.0.2.0/24"}
+	former, _ := before.FormerCountersAfter(name, &after.Table, time.Unix(0, 0))
+	after = withFormerCounters(after, map[EntityName][]renames.Former{name: former})
+
+	used := string(matchAll(t, before, unverifiedVisitor())[0].Counter)
+	var counters []string
+	for _, w := range matchAll(t, after, unverifiedVisitor()) {
+		counters = append(counters, string(w.Counter))
+	}
+	if !slices.Contains(counters, used) {
+		t.Errorf("the request counts in %q, but its usage is in %q", counters, used)
 	}
 }
