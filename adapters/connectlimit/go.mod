@@ -6,7 +6,7 @@ replace github.com/ringlimit/ringlimit => ../..
 
 require (
 	connectrpc.com/connect v1.21.1
-	github.com/ringlimit/ringlimit v0.0.0-20270110052809-1f362dafb746
+	github.com/ringlimit/ringlimit v0.0.0-20270110072121-b5238886f74c
 )
 
 require (
