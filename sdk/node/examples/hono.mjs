@@ -25,7 +25,10 @@ app.get("/healthz", (c) => c.text("ok\n"));
 app.use(cors({ origin: "https://app.example.com", exposeHeaders: ["Retry-After", "RateLimit-Remaining"] }));
 
 app.use(async (c, next) => {
-  c.res = await limitedNext(c.req.raw, c, next);
+  const response = await limitedNext(c.req.raw, c, next);
+  if (response !== c.res) {
+    c.res = response; // Hono copies it, which fails for a status such as 999
+  }
 });
 
 app.get("/", (c) => c.text("Hello\n"));

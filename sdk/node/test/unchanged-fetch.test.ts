@@ -6,7 +6,8 @@ import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { serve } from "@hono/node-server";
+import { type HttpBindings, serve } from "@hono/node-server";
+import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { type Context, Hono, type Next } from "hono";
 import { cors } from "hono/cors";
 import { ringlimit } from "../src/middleware/fetch.js";
@@ -49,10 +50,24 @@ const bunRoutes: Record<string, Handler> = {
   "/part-of-file": () => new Response(bun?.file(smallFile).slice(2, 6)),
   "/upgrade": (request, server) => (server.upgrade(request) ? (undefined as never) : Response.error()),
 };
-const nodeRoutes: Record<string, Handler> = {
-  "/204-with-body": () => new Response("", { status: 204 }), // only Hono's Response accepts this
+// The standard's Response does not accept the following, but those of Hono's server and of Bun do.
+const forbiddenBodies: Record<string, Handler> = {
+  "/204-with-body": () => new Response("", { status: 204 }),
+  "/205-with-body": () => new Response("", { status: 205 }),
+  "/304-with-body": () => Response.json({}, { status: 304, headers: { ETag: '"1"' } }),
 };
-const allRoutes = { ...routes, ...(bun ? bunRoutes : nodeRoutes) };
+// These work only on Hono's server, and cannot get further headers.
+const nodeRoutes: Record<string, Handler> = {
+  "/999": () => new Response("Hello", { status: 999 }),
+  "/status-text": () => new Response("Hello", { status: 400, statusText: "Not valid ✗" }),
+  "/already-sent"(_, server) {
+    const { outgoing } = server as unknown as HttpBindings;
+    outgoing.write("one");
+    setImmediate(() => outgoing.end("two"));
+    return RESPONSE_ALREADY_SENT;
+  },
+};
+const allRoutes = { ...routes, ...forbiddenBodies, ...(bun ? bunRoutes : nodeRoutes) };
 
 const handler: Handler = (request, server) => {
   const route = allRoutes[new URL(request.url).pathname];
@@ -71,29 +86,43 @@ async function listen(t: TestContext, fetch: Handler): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Follows the example for Hono. */
-function honoApp(limited: Limited | undefined): Hono {
-  const app = new Hono();
-  app.use(cors());
+function assignAlways(c: Context, response: Response): void {
+  c.res = response;
+}
+
+function assignIfChanged(c: Context, response: Response): void {
+  if (response !== c.res) {
+    c.res = response;
+  }
+}
+
+/** Adds the middleware and the routes to an application, as the example for Hono does. */
+function honoApp(app: Hono, limited: Limited | undefined, assign = assignIfChanged): Hono {
   if (limited) {
     const limitedNext = ringlimit(...limited)(async (_, c: Context, next: Next) => {
       await next();
       return c.res;
     });
     app.use(async (c: Context, next) => {
-      c.res = await limitedNext(c.req.raw, c, next);
+      assign(c, await limitedNext(c.req.raw, c, next));
     });
   }
   app.get("/own-text", (c) => c.text("Hello"));
+  app.get("/own-204", (c) => c.json({}, 204 as never));
+  app.get("/own-304", (c) => c.text("", 304 as never));
   app.get("/*", (c) => handler(c.req.raw, c.env as BunServer));
   return app;
 }
+
+const withForbiddenBody = [...Object.keys(forbiddenBodies), "/own-204", "/own-304"];
+const withoutHeaders = bun ? [] : Object.keys(nodeRoutes);
 
 const frameworks: Framework[] = [
   {
     name: "a fetch handler",
     paths: Object.keys(allRoutes),
-    withoutHeaders: ["/upgrade"],
+    withoutHeaders: ["/upgrade", ...withoutHeaders],
+    withForbiddenBody,
     chunksHeldBodies: !bun,
     start: (t, limited) => listen(t, limited ? ringlimit(...limited)(handler) : handler),
   },
@@ -101,7 +130,25 @@ const frameworks: Framework[] = [
     name: "Hono",
     paths: [...Object.keys(routes), "/own-text", ...(bun ? ["/file"] : [])],
     chunksHeldBodies: true,
-    start: (t, limited) => listen(t, honoApp(limited).fetch),
+    start: (t, limited) => listen(t, honoApp(new Hono().use(cors()), limited).fetch),
+  },
+  // Other middleware, such as cors(), fails on the responses that the standard does not accept. So does Hono itself for HEAD.
+  {
+    name: "Hono without other middleware",
+    paths: ["/own-text", ...withForbiddenBody, ...withoutHeaders],
+    withoutHeaders,
+    withForbiddenBody,
+    failsOnHead: true,
+    chunksHeldBodies: true,
+    start: (t, limited) => listen(t, honoApp(new Hono(), limited).fetch),
+  },
+  {
+    name: "Hono, if c.res is always assigned",
+    paths: ["/own-text", ...withForbiddenBody],
+    withForbiddenBody,
+    failsOnHead: true,
+    chunksHeldBodies: true,
+    start: (t, limited) => listen(t, honoApp(new Hono(), limited, assignAlways).fetch),
   },
 ];
 

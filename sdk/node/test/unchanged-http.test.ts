@@ -16,6 +16,8 @@ const rawRoutes: Record<string, (response: ServerResponse) => unknown> = {
   "/untyped": (response) => response.end("Hello"),
   "/204": (response) => response.writeHead(204).end(),
   "/304": (response) => response.writeHead(304, "Still Good", { ETag: '"1"' }).end(),
+  "/204-with-body": (response) => response.writeHead(204).end("{}"),
+  "/999": (response) => response.writeHead(999).end("Hello"),
   "/cookies": (response) => response.writeHead(200, ["Set-Cookie", "a=1", "Set-Cookie", "b=2"]).end(),
   "/piped": (response) => createReadStream(smallFile).pipe(response),
   "/trailers"(response) {

@@ -2,10 +2,8 @@ import type { Hold } from "../hold.js";
 import { type BunServer, bunServerOf, cloneFixed, hasFixedBody, untilSent } from "./bun.js";
 import type { Exchange, RequestHead } from "./exchange.js";
 import { HeldResponse } from "./held-response.js";
-import { addHeaders, headOf, responseOf } from "./response-copy.js";
+import { addHeaders, canBeCopied, headOf, responseOf, withoutForbiddenBody } from "./response-copy.js";
 import type { Routing } from "./route.js";
-
-const statusesWithoutBody = [204, 205, 304];
 
 // Such a body fits into a socket's buffer, so a slow client cannot make its response last.
 const maxBytesSentAtOnce = 64 * 1024;
@@ -49,11 +47,12 @@ export class FetchExchange implements Exchange {
     }
   }
 
-  async #complete(response: Response, headers: Record<string, string>): Promise<Response> {
-    if (!canBeCopied(response)) {
+  async #complete(original: Response, headers: Record<string, string>): Promise<Response> {
+    if (!canBeCopied(original)) {
       await this.#held?.end();
-      return response;
+      return original;
     }
+    const response = withoutForbiddenBody(original);
     if (!this.#held && Object.keys(headers).length === 0) {
       return response;
     }
@@ -76,13 +75,14 @@ export class FetchExchange implements Exchange {
 
   async #copyStreamed(response: Response): Promise<Response> {
     const head = headOf(response);
-    const body = statusesWithoutBody.includes(head.status) ? null : response.body;
-    if (!this.#held) {
+    const body = response.body;
+    if (!this.#held || !body) {
+      await this.#held?.end();
       return responseOf(body, head);
     }
     // The stream may stand for a text or a file that other middleware has copied. Only Bun can find its type or range.
     const needsBun = !head.headers.has("Content-Type") || this.request.headers.has("Range");
-    const server = body && needsBun && this.#bunServer();
+    const server = needsBun && this.#bunServer();
     if (server) {
       this.#held.endAfter(untilSent(server, this.request));
       return responseOf(body, head);
@@ -93,10 +93,4 @@ export class FetchExchange implements Exchange {
   #bunServer(): BunServer | undefined {
     return this.#held && bunServerOf(this.request, this.args);
   }
-}
-
-/** The exceptions are Response.error(), an upgrade to a WebSocket, an unusual status from `fetch`, and no response. */
-function canBeCopied(response: Response | undefined): boolean {
-  const status = response?.status ?? 0;
-  return status >= 200 && status <= 599;
 }

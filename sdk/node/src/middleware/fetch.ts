@@ -10,7 +10,7 @@ import { FetchExchange } from "./fetch-exchange.js";
 import { type Admission, Gate, type MiddlewareOptions, type RequestClient, type RequestFields } from "./gate.js";
 import { warnOfUnknownOptions } from "./known-options.js";
 import { Nesting } from "./nesting.js";
-import { addHeaders, headOf, responseOf } from "./response-copy.js";
+import { addHeaders, headOf, responseOf, withoutForbiddenBody } from "./response-copy.js";
 
 export type { Denial } from "./denial.js";
 export type { RequestClient, RequestFields } from "./gate.js";
@@ -88,7 +88,7 @@ export function ringlimit<Incoming extends Request = Request, Args extends unkno
       const { status, headers, body } = admission;
       return new Response(request.method === "HEAD" ? null : body, { status, headers });
     }
-    const response = await writeDenial(request, denial, ...args);
+    const response = withoutForbiddenBody(await writeDenial(request, denial, ...args));
     const head = headOf(response);
     const copy = responseOf(response.body, head.status === 200 ? { status: denial.status, headers: head.headers } : head);
     addHeaders(copy, denial.headers);

@@ -36,11 +36,7 @@ export class HeldResponse {
   }
 
   /** Returns the body to send instead of the handler's. It reads the handler's body only on demand. */
-  async follow(body: ReadableStream<unknown> | null): Promise<ReadableStream | null> {
-    if (!body) {
-      await this.end();
-      return null;
-    }
+  async follow(body: ReadableStream<unknown>): Promise<ReadableStream> {
     const source = body.getReader();
     this.#source = source;
     if (this.#request.method === "HEAD") {

@@ -14,7 +14,7 @@ import { TestLimiter } from "../../src/testing.js";
 import { eventually } from "./processes.js";
 
 /** The arguments of a middleware. */
-export type Limited = [Client, { request: () => RequestFields; trustedProxies: string }];
+export type Limited = [Client, { request: () => RequestFields; trustedProxies: string; skip?: () => boolean }];
 
 export interface Framework {
   name: string;
@@ -24,6 +24,10 @@ export interface Framework {
   paths: string[];
   /** The paths whose responses cannot have the rate limit headers. */
   withoutHeaders?: string[];
+  /** The paths whose status allows no body, but whose handler gives one. The server need not announce its length. */
+  withForbiddenBody?: string[];
+  /** Whether the framework cannot answer HEAD on these paths, even without the middleware. */
+  failsOnHead?: boolean;
   /** Whether a response with a hold may be sent in chunks instead of with its length. */
   chunksHeldBodies?: boolean;
 }
@@ -43,6 +47,8 @@ export const largeFile: string = path.join(directory, "large.png");
 
 const rate: Limit = { name: "rate", limit: 1_000_000, window: "1h" };
 const slots: Limit = { name: "slots", algorithm: "concurrency", limit: 100 };
+const ours = /^(x-)?ratelimit/;
+const oursAndLength = /^(x-)?ratelimit|^content-length|^transfer-encoding/;
 const variants = [
   ["GET", ""],
   ["HEAD", ""],
@@ -111,25 +117,29 @@ export function testUnchanged(frameworks: Framework[]): void {
   });
 
   const limitedBy = (fields: RequestFields): Limited => [client, { request: () => fields, trustedProxies: "none" }];
+  const skipped = (): Limited => [client, { request: () => ({}), trustedProxies: "none", skip: () => true }];
   const slotsOf = async (key: string) => (await client.usage({ key, limit: slots })).limits[0]?.used;
 
   for (const framework of frameworks) {
-    const ignoredWithHold = framework.chunksHeldBodies ? /^(x-)?ratelimit|^content-length|^transfer-encoding/ : /^(x-)?ratelimit/;
+    const ignoredWithHold = framework.chunksHeldBodies ? oursAndLength : ours;
+    const answerable = variants.filter(([method]) => method !== "HEAD" || !framework.failsOnHead);
 
-    for (const limit of [rate, slots]) {
-      test(`${framework.name}: a limit on ${limit.name} changes only the rate limit headers`, async (t) => {
+    for (const limit of [rate, slots, undefined]) {
+      const title = limit ? `a limit on ${limit.name} changes only the rate limit headers` : "a skipped request stays as it is";
+      test(`${framework.name}: ${title}`, async (t) => {
         const plainPort = await framework.start(t, undefined);
-        const limitedPort = await framework.start(t, limitedBy({ key: framework.name, limit }));
-        const ignored = limit === slots ? ignoredWithHold : /^(x-)?ratelimit/;
+        const limitedPort = await framework.start(t, limit ? limitedBy({ key: framework.name, limit }) : skipped());
+        const usuallyIgnored = limit === slots ? ignoredWithHold : ours;
         for (const target of framework.paths) {
-          for (const [method, headers] of target === "/upgrade" ? variants.slice(0, 1) : variants) {
+          const ignored = framework.withForbiddenBody?.includes(target) ? oursAndLength : usuallyIgnored;
+          for (const [method, headers] of target === "/upgrade" ? variants.slice(0, 1) : answerable) {
             const request = `${method} ${target} ${headers}`;
             const plain = await receive(send(plainPort, method, target, headers));
             const limited = await receive(send(limitedPort, method, target, headers));
             assert.doesNotMatch(plain.statusLine, / (404|500) /, request);
             assert.deepEqual({ request, ...without(ignored, limited) }, { request, ...without(ignored, plain) });
             const hasHeaders = limited.headers.some((line) => line.startsWith("ratelimit-policy:"));
-            assert.equal(hasHeaders, !framework.withoutHeaders?.includes(target), request);
+            assert.equal(hasHeaders, limit !== undefined && !framework.withoutHeaders?.includes(target), request);
           }
         }
       });
