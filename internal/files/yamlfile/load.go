@@ -25,30 +25,32 @@ const maxRepairWork = 32 << 20
 
 // Load parses a text in UTF-8 that has at most the given size. The aliases of the result are safe to follow.
 // The error is an *[Error].
-func Load(text []byte, most Size) (Document, error) { return LoadPart(text, 0, most) }
+func Load(text []byte, most Size) (Document, error) { return LoadPart(text, 0, NewAnchors(), most) }
 
-// LoadPart is like [Load], for a text that has linesBefore lines before it in its file.
-func LoadPart(text []byte, linesBefore int, most Size) (Document, error) {
+// LoadPart is like [Load], for a text that has linesBefore lines and these anchors before it in its file.
+func LoadPart(text []byte, linesBefore int, anchors *Anchors, most Size) (Document, error) {
 	if EstimateValues(text) > most.Values {
 		return Document{}, TooManyValues(Position{linesBefore + 1, 1}, "", most.Values)
 	}
 	text, markedLine := markStart(text)
+	p := parser{maxDepth: most.Depth, anchors: anchors.byName}
+	m := measurer{most: most, anchors: anchors.sizes}
 	for work := 0; ; work += len(text) {
-		roots, err := parse(text, most.Depth)
+		roots, err := p.parse(text)
 		if len(roots) > 0 {
 			unmark(roots[0], markedLine)
 		}
 		if err == nil {
-			return newDocument(roots, linesBefore, most)
+			return newDocument(roots, linesBefore, m)
 		}
-		found := findMistake(text, linesBefore, err, most.Depth)
+		found := p.findMistake(text, linesBefore, err)
 		for _, at := range []*Position{&found.at, &found.start} {
 			if markedLine != 0 && at.Line == linesBefore+markedLine {
 				at.Column -= len(startMark)
 			}
 		}
 		if len(roots) > 0 {
-			doc, err := newDocument(roots, linesBefore, most)
+			doc, err := newDocument(roots, linesBefore, m)
 			doc.Rest = found.explain(most.Depth)
 			return doc, err
 		}
@@ -92,9 +94,16 @@ func unmark(n *yaml.Node, markedLine int) {
 	}
 }
 
+// parser has the options for the library.
+type parser struct {
+	maxDepth int
+	anchors  map[string]*yaml.Node // of earlier parts
+}
+
 // parse returns the roots of the first two documents that are not empty, or of those before an error.
-func parse(text []byte, maxDepth int) (roots []*yaml.Node, err error) {
-	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(loaderlimits.New(loaderlimits.DepthValue(maxDepth))))
+func (p parser) parse(text []byte) (roots []*yaml.Node, err error) {
+	limits := loaderlimits.New(loaderlimits.DepthValue(p.maxDepth))
+	loader, err := yaml.NewLoader(bytes.NewReader(text), yaml.WithPlugin(limits, &aliasResolver{earlier: p.anchors}))
 	for err == nil && len(roots) < 2 {
 		var doc yaml.Node
 		err = loader.Load(&doc)
@@ -110,7 +119,7 @@ func parse(text []byte, maxDepth int) (roots []*yaml.Node, err error) {
 
 func isLeftOut(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Style == 0 && n.Value == "" }
 
-func newDocument(roots []*yaml.Node, linesBefore int, most Size) (doc Document, err error) {
+func newDocument(roots []*yaml.Node, linesBefore int, m measurer) (doc Document, err error) {
 	if len(roots) == 0 {
 		return doc, nil
 	}
@@ -119,7 +128,7 @@ func newDocument(roots []*yaml.Node, linesBefore int, most Size) (doc Document, 
 	}
 	doc.Root = roots[0]
 	moveDown(doc.Root, linesBefore)
-	doc.Size, err = measurer{most: most, anchors: map[*yaml.Node]Size{}}.measure(doc.Root, 0)
+	doc.Size, err = m.measure(doc.Root, 0)
 	if err != nil {
 		return Document{}, err
 	}

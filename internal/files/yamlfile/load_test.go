@@ -27,7 +27,7 @@ func TestRefusals(t *testing.T) {
 		"a: \"b\nc: \"d\"\n":                   "11:4: is not YAML: this quote is not closed",
 		"é: ü\r\nb:\r\n\tc: d":                 "13:1: is not YAML: this line is indented with a tab",
 	} {
-		if _, err := LoadPart([]byte(text), 10, testSize); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := LoadPart([]byte(text), 10, NewAnchors(), testSize); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q gives %v, want %s", text, err, want)
 		}
 	}

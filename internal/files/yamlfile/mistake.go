@@ -32,16 +32,17 @@ const (
 	strayColon   = "mapping values are not allowed in this context"
 	missingValue = "did not find expected node content"
 	badEscape    = "found invalid Unicode character escape code"
+	otherVersion = "found incompatible YAML document"
 )
 
 // findMistake returns the first mistake in a text for which the library has returned err.
-func findMistake(text []byte, linesBefore int, err error, maxDepth int) mistake {
+func (p parser) findMistake(text []byte, linesBefore int, err error) mistake {
 	m := newMistake(text, linesBefore, err)
 	if _, ok := m.repair(text); ok {
 		return m
 	}
 	mistakeIn := func(other []byte) mistake {
-		_, err := parse(other, maxDepth)
+		_, err := p.parse(other)
 		return newMistake(text, linesBefore, err)
 	}
 	if m.message == missingValue && m.unfinished { // the library names the open bracket only after a value
@@ -97,6 +98,10 @@ func (m mistake) repair(text []byte) (repaired []byte, ok bool) {
 	if offset, ok := m.missingSpace(); ok {
 		return slices.Concat(text[:offset], []byte(" "), text[offset:]), true
 	}
+	if m.message == otherVersion && version12.Match(m.after) {
+		lastDigit := len(m.before) + len(version12.Find(m.after)) - 1
+		return slices.Concat(text[:lastDigit], []byte("1"), text[lastDigit+1:]), true
+	}
 	if m.message != badEscape || !bytes.HasSuffix(m.before, []byte(`\u`)) {
 		return nil, false
 	}
@@ -109,6 +114,9 @@ func (m mistake) repair(text []byte) (repaired []byte, ok bool) {
 	escape := fmt.Appendf(nil, "U%08X", utf16.DecodeRune(rune(high), rune(low)))
 	return slices.Concat(m.before[:len(m.before)-1], escape, m.after[len(pair):]), true
 }
+
+// version12 matches the directive of YAML 1.2. The library reads both versions alike, but accepts only the directive of 1.1.
+var version12 = regexp.MustCompile(`^%YAML[ \t]+1\.2\b`)
 
 // surrogatePair matches JSON's escape of a character above U+FFFF, such as \ud83d\ude00, after its first \u.
 var surrogatePair = regexp.MustCompile(`^[dD][89abAB][[:xdigit:]]{2}\\u[dD][c-fC-F][[:xdigit:]]{2}`)
@@ -163,6 +171,8 @@ func (m mistake) cause() (Position, string) {
 		return m.at, "this does not continue the text before it; check the indentation of the block, and its quotes and brackets"
 	case strayColon:
 		return m.at, "a key cannot end here; check the indentation and the colon of the line before, or put the text in quotes"
+	case otherVersion:
+		return m.at, "the version must be 1.1 or 1.2"
 	case "did not find expected comment or line break":
 		return m.at, "the text after | or > must start on the next line"
 	case "found character that cannot start any token", "found a tab character that violates indentation":

@@ -21,7 +21,7 @@ func SplitTightPairs(n *yaml.Node) {
 		value := &yaml.Node{Kind: yaml.ScalarNode, Value: rest}
 		value.Tag = value.ShortTag()
 		if strings.IndexAny(rest, `"'`) == 0 {
-			roots, err := parse([]byte(rest), 1)
+			roots, err := parser{maxDepth: 1}.parse([]byte(rest))
 			if err != nil {
 				continue
 			}

@@ -65,8 +65,8 @@ func TestUnicodeSeparatorsDoNotEndALine(t *testing.T) {
 }
 
 func TestIndentedFileIsCut(t *testing.T) {
-	text := []byte("# c\n---\n\n  clients:\n    a: 1\n    b: 2\n  blocked:\n  - c\n  - d\n")
-	rest, count := pieces{sections: testSections, text: text, margin: marginOf(text)}, 0
+	text := []byte("# c\n%YAML 1.2\n---\n\n  clients:\n    a: 1\n    b: 2\n  blocked:\n  - c\n  - d\n")
+	rest, count := newPieces(text, testSections), 0
 	for ; len(rest.text) > 0; count++ {
 		if _, err := rest.next(1); err != nil {
 			t.Fatal(err)
@@ -79,14 +79,19 @@ func TestIndentedFileIsCut(t *testing.T) {
 
 func TestFileRefusals(t *testing.T) {
 	for text, want := range map[string]string{
-		"clients: {a: 1, b: 2, c: 3, d: 4}":                              "1:29 clients.d is one too many",
-		"blocked: [a, b, c, d]":                                          "1:20 blocked has more than 3 entries",
-		`{"blocked": [1, 2, 3, 4]}`:                                      "1:23 blocked has more than 3 entries",
-		"clients: {a: [" + strings.Repeat("1,", 20) + "]}":               "1:11 clients has more than 20 keys and values",
-		"clients:\n  a: {b: c,\n" + strings.Repeat("  d: {b: c},\n", 10): "2:6  is not YAML: this { is not closed",
-		"clients: [":                "1:10  is not YAML",
-		"clients: *a":               "1:10  is not YAML: unknown anchor",
-		`{"etag": "1", "other": 1}`: "1:15 other is not expected here",
+		"clients: {a: 1, b: 2, c: 3, d: 4}":                               "1:29 clients.d is one too many",
+		"blocked: [a, b, c, d]":                                           "1:20 blocked has more than 3 entries",
+		`{"blocked": [1, 2, 3, 4]}`:                                       "1:23 blocked has more than 3 entries",
+		"clients: {a: [" + strings.Repeat("1,", 20) + "]}":                "1:11 clients has more than 20 keys and values",
+		"clients:\n  a: {b: c,\n" + strings.Repeat("  d: {b: c},\n", 10):  "2:6  is not YAML: this { is not closed",
+		"clients:\n  a: &a [1, 2, 3, 4, 5, 6]\n  b: 1\n  c: [*a, *a, *a]": "4:3 clients has more than 20 keys and values",
+		"clients:\n  a: &a [1]\n  b: 1\n  *a : 2":                         "4:3  has a complex key",
+		"clients:\n  a: &a [1]\n  b: 1\n  c: [*a\n":                       "4:6  is not YAML: this [ is not closed",
+		"clients:\n  a: 1\n  b: &b [*b]":                                  "3:10  is nested more than 32 levels deep",
+		"&a\nclients:\n  a: 1\n  b: 2\n  c: *a":                           "5:6  is nested more than 32 levels deep",
+		"clients: [":                                                      "1:10  is not YAML",
+		"clients: *a":                                                     "1:10  is not YAML: unknown anchor",
+		`{"etag": "1", "other": 1}`:                                       "1:15 other is not expected here",
 	} {
 		_, err := readFile(text, testSections, 1)
 		if err == nil {
@@ -120,11 +125,13 @@ var sampleLines = []string{
 	"clients:", "blocked:", "other:", "clients: {", "blocked: [", "", "# c", "  # c", "---", "...",
 	"  a: 1", "  b:", "  - c", "- d", "-", "    e: 2", "  ? f", "  : g", "  h: |+", "    i", "- |", "  j: \"k", "  l\"",
 	"  m: [", "  n,", "  ]", "  o: {p:[q]},", "  }", " r: 3", "  {s: 4}", "- t: 5", "  -u: 6", "  v: 7\r", "  w: 'é",
+	"  x: &a [8]", "  y: &a", "  z: *a", "  A: &b {B: *a}", "  &b C: 9", "  *b : 10", "- &a D", "- &b {E: [*a]}", "- *a", "- *b",
+	"blocked: &a", "clients: &b", "blocked: *a", "clients: *b", "other: *a", "other: &a [F]",
 }
 
 func TestLawCutsChangeNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		text := rapid.SampledFrom([]string{"clients:\n", "clients:\n  a: 1\n", "blocked:\n- a\n"}).Draw(t, "start")
+		text := rapid.SampledFrom([]string{"clients:\n", "clients:\n  a: 1\n", "blocked:\n- a\n", "%YAML 1.2\n---\nblocked:\n- &a a\n", "clients: &b\n  a: &a 1\n"}).Draw(t, "start")
 		for range 12 { // most lines would make the text invalid, so they are tried and dropped
 			line := rapid.SampledFrom(sampleLines).Draw(t, "line") + "\n"
 			if rapid.Bool().Draw(t, "two lines") {

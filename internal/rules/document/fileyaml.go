@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"iter"
 	"strings"
@@ -15,7 +16,7 @@ import (
 func (f *File) ReadYAML(text []byte) error { return f.readPieces(text, pieceBytes) }
 
 func (f *File) readPieces(text []byte, minBytes int) error {
-	rest := pieces{sections: f.Sections, text: text, margin: marginOf(text)}
+	rest := newPieces(text, f.Sections)
 	for len(rest.text) > 0 {
 		root, err := rest.next(minBytes)
 		if err != nil && root == nil && f.Root == nil && bytes.Contains(text, []byte("domain:")) {
@@ -56,7 +57,9 @@ func (f *File) readPiece(root *yaml.Node) error {
 				return err
 			}
 			entry.Value = treeOf(n)
-			*n = yaml.Node{} // a large section in brackets shrinks while its rules grow
+			if value.Anchor == "" && n.Anchor == "" {
+				*n = yaml.Node{} // a large section in brackets shrinks while its rules grow
+			}
 			if err := f.add(top, entry); err != nil {
 				return err
 			}
@@ -81,11 +84,9 @@ func isDomain(root *yaml.Node, sections map[string]Section) bool {
 // checkFeatures refuses the features of YAML that rule files do without.
 func (f *File) checkFeatures(n *yaml.Node) error {
 	at := yamlfile.PositionOf(n)
-	const unsupported = "has %.64q, which is an anchor, alias, tag or merge; rule files do not support these YAML features, so write the value out"
+	const unsupported = "has %.64q, which is a tag or merge; rule files do not support these YAML features, so write the value out"
 	switch {
-	case n.Anchor != "": // it comes before its aliases
-		return &Error{At: at, Text: fmt.Sprintf(unsupported, "&")}
-	case n.Style&yaml.TaggedStyle != 0:
+	case n.Style&yaml.TaggedStyle != 0 && n.Tag != "!!timestamp": // inside brackets, PyYAML gives a time this tag
 		return &Error{At: at, Text: fmt.Sprintf(unsupported, n.Tag)}
 	case n.Tag == "!!merge":
 		return &Error{At: at, Text: fmt.Sprintf(unsupported, n.Value)}
@@ -93,7 +94,7 @@ func (f *File) checkFeatures(n *yaml.Node) error {
 		f.Warn(at, "this text ends with a line break, so it does not match the same text without one; write |- or >- to drop the line break")
 	}
 	for i, child := range n.Content {
-		if n.Kind == yaml.MappingNode && i%2 == 0 && len(child.Content) > 0 {
+		if n.Kind == yaml.MappingNode && i%2 == 0 && len(followAlias(child).Content) > 0 {
 			return &Error{At: yamlfile.PositionOf(child), Text: "has a complex key; a key must be plain text"}
 		}
 		if err := f.checkFeatures(child); err != nil {
@@ -109,16 +110,19 @@ func isOneLineWithBreak(text string) bool {
 	return len(line) < len(text) && !strings.Contains(line, "\n")
 }
 
-// children yields the members of a mapping or the items of a list, each with the node of its value.
+// followAlias returns the node that an alias stands for, or else n.
+func followAlias(n *yaml.Node) *yaml.Node { return cmp.Or(n.Alias, n) }
+
+// children yields the members of a mapping or the items of a list, each with the node of its value. It follows aliases.
 func children(n *yaml.Node) iter.Seq2[Member, *yaml.Node] {
 	return func(yield func(Member, *yaml.Node) bool) {
 		for i := 0; i < len(n.Content); i++ {
 			entry := Member{At: yamlfile.PositionOf(n.Content[i])}
 			if n.Kind == yaml.MappingNode {
-				entry.Key = n.Content[i].Value
+				entry.Key = followAlias(n.Content[i]).Value
 				i++
 			}
-			if !yield(entry, n.Content[i]) {
+			if !yield(entry, followAlias(n.Content[i])) {
 				return
 			}
 		}
@@ -128,7 +132,7 @@ func children(n *yaml.Node) iter.Seq2[Member, *yaml.Node] {
 func countNodes(n *yaml.Node) int {
 	count := 1
 	for _, child := range n.Content {
-		count += countNodes(child)
+		count += countNodes(followAlias(child))
 	}
 	return count
 }

@@ -21,16 +21,24 @@ const pieceBytes = 2 << 10
 // maxPiece bounds what cannot be cut: one entry, or a section in brackets.
 var maxPiece = yamlfile.Size{Values: MaxDomainValues, Bytes: math.MaxInt32, Depth: maxYAMLDepth}
 
+// maxShared bounds what the anchors and aliases of a file stand for together.
+var maxShared = yamlfile.Size{Values: MaxDomainValues, Bytes: 32 << 20}
+
 // pieces is the part of a YAML file that has not been loaded yet.
 type pieces struct {
 	sections    map[string]Section
 	text        []byte
 	linesBefore int
 	margin      int // the indentation of the top-level keys
+	anchors     *yamlfile.Anchors
 
 	// heading opens the section in which the text starts, with a stand-in for its earlier entries. So the library reads
 	// the text in the same state as in the whole file. It is empty at the start of the file.
 	heading string
+}
+
+func newPieces(text []byte, sections map[string]Section) *pieces {
+	return &pieces{sections: sections, text: text, margin: marginOf(text), anchors: yamlfile.NewAnchors()}
 }
 
 // next loads the next piece, which has at least minBytes unless it is the last.
@@ -47,7 +55,7 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 			return nil, tooLarge
 		}
 		piece, hidden := hideSeparators(piece)
-		doc, err := yamlfile.LoadPart(raiseBrackets(piece), p.linesBefore-strings.Count(p.heading, "\n"), maxPiece)
+		doc, err := yamlfile.LoadPart(raiseBrackets(piece), p.linesBefore-strings.Count(p.heading, "\n"), p.anchors, maxPiece)
 		err = cmp.Or(err, doc.Rest)
 		mistake, _ := errors.AsType[*Error](err)
 		if doc.Root != nil && isDomain(doc.Root, p.sections) {
@@ -70,7 +78,10 @@ func (p *pieces) next(minBytes int) (*yaml.Node, error) {
 		}
 		p.linesBefore += bytes.Count(p.text[:end], []byte("\n"))
 		p.text, p.heading = p.text[end:], heading
-		return doc.Root, nil
+		if doc.Root == nil {
+			return nil, nil
+		}
+		return doc.Root, p.anchors.Keep(doc.Root, maxShared)
 	}
 }
 
@@ -93,14 +104,14 @@ var standIns = map[Kind]struct {
 }{Mapping: {"a: {}", 2}, List: {"- {}", 1}}
 
 // headingAfter returns the heading for the text after a piece. It is empty unless the piece ends in a section without
-// brackets whose entries have that indentation.
+// brackets whose entries have that indentation. A section with an anchor stays whole, because an alias needs all of it.
 func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
-	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Column != p.margin+1 {
+	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Anchor != "" || root.Column != p.margin+1 {
 		return ""
 	}
 	key, last := root.Content[len(root.Content)-2].Value, root.Content[len(root.Content)-1]
 	section, known := p.sections[key]
-	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Column != indent+1 {
+	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Anchor != "" || last.Column != indent+1 {
 		return ""
 	}
 	return strings.Repeat(" ", p.margin) + key + ":\n" + strings.Repeat(" ", indent) + standIns[section.Kind].text + "\n"
@@ -110,7 +121,7 @@ func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
 func marginOf(text []byte) int {
 	for line := range bytes.Lines(text) {
 		content := bytes.TrimSpace(line)
-		if len(content) > 0 && content[0] != '#' && !bytes.HasPrefix(line, []byte("---")) {
+		if len(content) > 0 && content[0] != '#' && line[0] != '%' && !bytes.HasPrefix(line, []byte("---")) {
 			return len(line) - len(bytes.TrimLeft(line, " "))
 		}
 	}
