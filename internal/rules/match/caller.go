@@ -142,6 +142,7 @@ func (s *Table) matchCaller(req *limit.Request, m *Matches) error {
 	var only Table // a composite literal would be built elsewhere and copied
 	only.tiers.defaultTier = c.tier
 	only.dir.keys = s.dir.keys
+	only.dir.networks.prefix = s.dir.networks.prefix
 	only.raises = s.raises
 	only.period = s.period
 	plain := withoutLimit(req)

@@ -82,6 +82,28 @@ func changedByRaise(t *testing.T, before, after *Set, req limit.Request) string 
 	return strings.Join(changed, ", ")
 }
 
+func TestTheRaiseOfAnAddressFollowsTheIPv6Prefix(t *testing.T) {
+	inCode := &limit.CallerLimit{Name: "free", Algorithm: limit.FixedWindow, Limit: 10, Window: time.Hour}
+	for _, c := range []struct {
+		bits             int
+		raised, neighbor string
+	}{
+		{48, "2001:db8:0:7::1", "2001:db8:1::1"},
+		{64, "2001:db8::2", "2001:db8:0:1::1"},
+		{128, "2001:db8::1", "2001:db8::2"},
+	} {
+		set := parseRaised(t, raisedPlans).WithIPv6Prefix(c.bits)
+		raised := withRaise(t, set, "ip=2001:db8::1&rule=free", `"limit":50`)
+		for key, want := range map[string]string{c.raised: "free 50", c.neighbor: ""} {
+			for _, l := range []*limit.CallerLimit{nil, inCode} {
+				if got := changedByRaise(t, set, raised, limit.Request{Key: key, Limit: l}); got != want {
+					t.Errorf("at /%d, %s with the limit %v gets %q, want %q", c.bits, key, l, got, want)
+				}
+			}
+		}
+	}
+}
+
 func TestWhichLimitsARaiseChanges(t *testing.T) {
 	set := parseRaised(t, raisedPlans)
 	v4, v6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::")
