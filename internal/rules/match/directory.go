@@ -98,14 +98,19 @@ func (s *Table) ClientEntryOf(req *limit.Request) string { return s.dir.clientEn
 func (d *directory) clientEntry(req *limit.Request) string {
 	var c customer.Customer
 	d.identify(req, &c)
-	found, alias := d.findClient(&c)
+	return d.entryName(&c)
+}
+
+// entryName returns the name of the customer's entry under clients, or "".
+func (d *directory) entryName(c *customer.Customer) string {
+	found, alias := d.findClient(c)
 	switch {
 	case found == nil || alias != nil:
 		return string(alias)
 	case d.clients.has(c.Own()):
 		return c.Key
 	}
-	id, _ := d.networks.find(&c)
+	id, _ := d.networks.find(c)
 	return id
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/algorithm"
+	"github.com/ringlimit/ringlimit/internal/customer"
 	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 	"github.com/ringlimit/ringlimit/limit"
@@ -52,10 +53,10 @@ func (s *Table) longestLifetime(r *algorithm.Rule) time.Duration {
 
 // addFormerCounters adds the winners under their former names, up to the most limits that one request
 // may have. The names of the client and of its tier come first.
-func (q *search) addFormerCounters(s *Table) {
+func (q *search) addFormerCounters(s *Table, c *customer.Customer) {
 	current := len(q.m.Winners)
 	if s.former.AnyOfClients() {
-		q.addFormer(current, s.former.Of(schema.EntityName{Kind: schema.ClientEntity, Name: s.ClientEntryOf(q.req)}))
+		q.addFormer(current, s.former.Of(schema.EntityName{Kind: schema.ClientEntity, Name: s.dir.entryName(c)}))
 	}
 	if len(s.former.OfTiers()) == 0 {
 		return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringlimit/ringlimit/internal/customer/keyname"
+	"github.com/ringlimit/ringlimit/internal/rules/renames"
 	"github.com/ringlimit/ringlimit/limit"
 )
 
@@ -82,6 +83,24 @@ func TestVisitorGainsNothingByAHiddenName(t *testing.T) {
 			if got := treatment(t, hidden, req); got != want {
 				t.Errorf("the name of %s gets %q, want %q", key, got, want)
 			}
+		}
+	}
+}
+
+func TestAHiddenNameDoesNotLeadToTheFormerCountersOfItsEntry(t *testing.T) {
+	const file = "tiers: {default: [%s]}\nclients: {sk_paid: {rules: [%s]}}"
+	shared := hourly("all", 1, "counter: shared")
+	before := parsef(t, file, shared, hourly("own", 1)).HidingKeys()
+	after := parsef(t, file, shared, hourly("own", 1, "counter: shared")).HidingKeys()
+	name := clientName(keyname.Hide("sk_paid"))
+	former, _ := before.FormerCountersAfter(name, &after.Table, time.Unix(0, 0))
+	after = withFormerCounters(after, map[EntityName][]renames.Former{name: former})
+
+	for key, want := range map[string]int{"sk_paid": 2, "nobody": 1, name.Name: 1} {
+		var m Matches
+		m.Customer.DistrustsKeys = true
+		if err := after.Match(&limit.Request{Key: key}, &m); err != nil || len(m.Winners) != want {
+			t.Errorf("%s has %d counters, want %d; %v", key, len(m.Winners), want, err)
 		}
 	}
 }

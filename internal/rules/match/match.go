@@ -134,7 +134,7 @@ func (s *Table) match(req *limit.Request, c *customer.Customer, entry *customerE
 	}
 	if s.sharing {
 		m.chargeOnce()
-		q.addFormerCounters(s)
+		q.addFormerCounters(s, c)
 	}
 	if req.Claimed && req.IP.IsValid() && (client == nil || customer.IsAnonymous(req)) { // a listed key is not fake
 		m.addAddressLimits(req.IP)

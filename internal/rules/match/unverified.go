@@ -36,9 +36,7 @@ func (s *Table) addUnverifiedEntry(req *limit.Request, c *customer.Customer, nam
 	if m.withEntry == nil {
 		m.withEntry = new(Matches)
 	}
-	verifiedReq := *req
-	verifiedReq.UnverifiedIP = false
-	if err := s.match(&verifiedReq, &verified, entry, name, m.withEntry); err != nil {
+	if err := s.match(req, &verified, entry, name, m.withEntry); err != nil {
 		return err
 	}
 	for _, w := range m.withEntry.Winners {
