@@ -2332,7 +2332,7 @@ paths:
       summary: Get a client's tier, usage and blocks
       description: |
         Changes and charges nothing. It is a POST so that the key stays out of URLs. If the key may be counted under
-        several names, the response is for the name with the most usage. With `search` or `subject`, it reads all counters
+        several names, each limit shows the counter with the least left. With `search` or `subject`, it reads all counters
         if the account has a quota for each model or other attribute.
       security: [{}, {adminToken: []}, {session: []}]
       requestBody:

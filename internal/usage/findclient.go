@@ -60,10 +60,11 @@ type scope struct {
 	found   *findings // the limits of these counters; it may be nil
 }
 
-// findClient returns the state under the name that limits the client most, or else under the first name.
+// findClient returns the state under the name that limits the client most, or else under the first name. A gateway and an
+// application may know one client by different names, so the state also has the usage under the other names.
 func (v *View) findClient(ctx context.Context, set *rules.Set, names []limit.Request, include scope) (*clientState, error) {
 	var best *clientState
-	var inCode []row
+	var states []*clientState
 	incomplete := false
 	hasCounters := false
 	for _, req := range names {
@@ -73,21 +74,49 @@ func (v *View) findClient(ctx context.Context, set *rules.Set, names []limit.Req
 		}
 		incomplete = incomplete || state.incomplete
 		hasCounters = hasCounters || state.hasCounters
-		for i := range state.rows {
-			if state.rows[i].isInCode() {
-				inCode = append(inCode, state.rows[i])
-			}
-		}
+		states = append(states, state)
 		if best == nil || state.evidence().outweighs(best.evidence()) {
 			best = state
 		}
 	}
 	best.incomplete = incomplete
 	best.hasCounters = hasCounters
-	if !best.exempt && len(inCode) > 0 { // one application may mark the key as a secret while another does not
-		best.rows = onePerLimit(append(best.rows, inCode...))
+	for _, state := range states {
+		if state != best && !best.exempt {
+			best.addUsage(state)
+		}
 	}
 	return best, nil
+}
+
+// addUsage adds the limits that the client has used under another name. If both names have a limit, its row is for the
+// counter with the least left.
+func (s *clientState) addUsage(other *clientState) {
+	hasCounter := map[string]bool{}
+	byLimit := map[limitID]int{}
+	for i := range s.rows {
+		hasCounter[string(s.rows[i].winner.Counter)] = true
+		byLimit[s.rows[i].limitID()] = i
+	}
+	for _, r := range other.rows {
+		if hasCounter[string(r.winner.Counter)] || !r.isInCode() && !r.isOwnUsage() {
+			continue
+		}
+		i, hasLimit := byLimit[r.limitID()]
+		if !hasLimit {
+			if r.Tier == "" && r.namedTier != s.req.Tier && !r.isInCode() {
+				r.Tier = cmp.Or(r.namedTier, rules.DefaultTier)
+			}
+			s.rows = append(s.rows, r)
+			continue
+		}
+		shown := &s.rows[i]
+		r.Tier = shown.Tier
+		if !shown.denies() && r.isFullerThan(shown) { // resets and raises must name the counter that is shown
+			*shown, r = r, *shown
+		}
+		shown.merge(&r)
+	}
 }
 
 // searchNames searches for the counters of a client, and returns its names with the values by which it was last denied.
@@ -120,7 +149,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	state.hasCounters = len(counters) > 0
 	state.lastTiers = found.addCounters(set, req, counters, find)
 	state.req = inFirstTier(req, state.lastTiers)
-	found.add(codeLimits(set, counters), "")
+	found.add(v.codeLimits(set, &req, counters), "")
 	hidesShadows := !include.shadows && req.Limit == nil // a request may name a dry run
 	limits := slices.DeleteFunc(found.limits, func(l tierLimit) bool { return l.Rule.Shadow && hidesShadows })
 	rows, err := v.readLimits(ctx, limits)
@@ -136,6 +165,7 @@ func (v *View) readClient(ctx context.Context, set *rules.Set, req limit.Request
 	for _, r := range rows {
 		state.incomplete = state.incomplete || r.isIncomplete()
 		r.namedTier = state.req.Tier
+		r.request = &state.req
 		if used[r.Tier] || r.planUnknown {
 			state.rows = append(state.rows, r)
 		}
@@ -149,21 +179,31 @@ func (s *clientState) planUnknown() bool {
 	return fitsSeveral || slices.ContainsFunc(s.rows, func(r row) bool { return r.planUnknown })
 }
 
-// evidence is what suggests that a client uses a name.
+// evidence is what suggests that a client uses a name. The rules weigh more than limits in code, because the name decides
+// which tier a report describes.
 type evidence struct {
+	rules, inCode pressure
+	entries       int // in exempt and clients
+}
+
+// pressure is how much some limits restrict a client.
+type pressure struct {
 	denials int
-	usage   float64 // the sum of the used fractions of its limits
-	entries int     // in exempt and clients
+	usage   float64 // the sum of the used fractions of the limits
+}
+
+func (p pressure) compare(other pressure) int {
+	return cmp.Or(cmp.Compare(p.denials, other.denials), cmp.Compare(p.usage, other.usage))
 }
 
 func (v evidence) outweighs(other evidence) bool {
-	return cmp.Or(cmp.Compare(v.denials, other.denials), cmp.Compare(v.usage, other.usage), cmp.Compare(v.entries, other.entries)) > 0
+	return cmp.Or(v.rules.compare(other.rules), v.inCode.compare(other.inCode), cmp.Compare(v.entries, other.entries)) > 0
 }
 
 func (s *clientState) evidence() evidence {
 	var v evidence
 	if s.listing.Kind == rules.BlockedEntity {
-		v.denials++
+		v.rules.denials++
 	}
 	if s.exempt {
 		v.entries++
@@ -172,13 +212,17 @@ func (s *clientState) evidence() evidence {
 		v.entries++
 	}
 	for _, r := range s.rows {
-		if r.Shared || r.winner.OfAccount() || !r.isUsed() { // an account's usage does not tell which name a key has
+		if !r.isOwnUsage() {
 			continue
 		}
-		if r.denies() {
-			v.denials++
+		p := &v.rules
+		if r.isInCode() {
+			p = &v.inCode
 		}
-		v.usage += float64(r.Used) / float64(max(r.Limit, 1))
+		if r.denies() {
+			p.denials++
+		}
+		p.usage += float64(r.Used) / float64(max(r.Limit, 1))
 	}
 	return v
 }

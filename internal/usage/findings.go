@@ -260,8 +260,8 @@ func (f *findings) resetError() error {
 // isInCode reports whether the counter is that of a limit that callers send.
 func (c *foundCounter) isInCode() bool { return c.Tier == limit.CallerTier }
 
-// codeLimits returns the limits in code among the counters, with the numbers that last applied.
-func codeLimits(set *rules.Set, counters []foundCounter) (limits []match.Winner) {
+// codeLimits returns the limits in code among the counters of the customer of req, with the numbers that last applied.
+func (v *View) codeLimits(set *rules.Set, req *limit.Request, counters []foundCounter) (limits []match.Winner) {
 	for _, c := range counters {
 		if !c.isInCode() || c.IsBackstop() {
 			continue
@@ -273,7 +273,11 @@ func codeLimits(set *rules.Set, counters []foundCounter) (limits []match.Winner)
 		rule.Tier = limit.CallerTier
 		rule.Name = c.Name
 		rule.Shadow = c.Counter.IsDryRun()
-		rule = set.Raises().OfCounter(c.Counter, rule)
+		name := c.Counter
+		if req.Secret && c.Client == v.cfg.Namer.Name(req) { // the hash does not lead to the raises of the key
+			name = name.WithKey(req.Key)
+		}
+		rule = set.Raises().OfCounter(name, rule)
 		limits = append(limits, match.Winner{Rule: withAlias(rule, &c.alias), Counter: c.Counter})
 	}
 	slices.SortStableFunc(limits, func(a, b match.Winner) int { return cmp.Compare(a.Rule.Name, b.Rule.Name) })

@@ -71,7 +71,7 @@ func (v *View) lookUp(ctx context.Context, set *rules.Set, req limit.Request, f 
 	putDryRunsLast(client.rows)
 	found.Limits = v.clientLimits(set, req, client.rows)
 	v.showAliases(&found, client.rows, f, names)
-	showWideNetwork(&found, &req)
+	showWideNetworks(&found, client.rows)
 	v.showHidden(&found, client.rows, f)
 	v.addDecision(&found, set, client)
 	v.addActions(&found, set, client.rows)

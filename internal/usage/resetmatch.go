@@ -176,7 +176,7 @@ func (v *View) readResettable(ctx context.Context, set *rules.Set, names []limit
 		}
 		found.addTier(set, inFirstTier(req, tiers), counters, "", find)
 		if req.Tier == "" && req.Route == "" {
-			found.add(slices.DeleteFunc(codeLimits(set, counters), func(w match.Winner) bool { return !resettable(w.Rule) }), "")
+			found.add(slices.DeleteFunc(v.codeLimits(set, &req, counters), func(w match.Winner) bool { return !resettable(w.Rule) }), "")
 		}
 	}
 	for i, req := range names {

@@ -25,9 +25,10 @@ type row struct {
 	inactive    bool // the plan that the rules give the customer does not have this limit
 	planUnknown bool // the counter has different limits in several tiers, and the rules do not say which applies
 
-	client    string      // the client that a store has named; only a reset sets it
-	namedTier string      // the tier that the customer's requests name, if that is known
-	envoy     *envoyLimit // nil unless the counter is that of a descriptor
+	client    string         // the client that a store has named; only a reset sets it
+	namedTier string         // the tier that the customer's requests name, if that is known
+	envoy     *envoyLimit    // nil unless the counter is that of a descriptor
+	request   *limit.Request // under whose key the counter was found; only readClient sets it
 }
 
 func newRow(w match.Winner, v *limit.Verdict, now time.Time) row {
@@ -88,6 +89,9 @@ func (r *row) isIncomplete() bool { return r.unanswered || r.overUnknown }
 
 // isUsed reports whether the counter is known to have charges, holds or a block.
 func (r *row) isUsed() bool { return !r.unanswered && (r.total() > 0 || !r.BlockedUntil.IsZero()) }
+
+// isOwnUsage is isUsed without the counters that the key shares with its account or with all clients.
+func (r *row) isOwnUsage() bool { return r.isUsed() && !r.Shared && !r.winner.OfAccount() }
 
 // denies reports whether the limit is known to deny the requests that it applies to.
 func (r *row) denies() bool { return !r.unanswered && r.Remaining == 0 && !r.winner.Rule.Shadow }
@@ -194,20 +198,33 @@ func putDryRunsLast(rows []row) {
 	sort.SliceStable(rows, func(i, j int) bool { return !rows[i].winner.Rule.Shadow && rows[j].winner.Rule.Shadow })
 }
 
+// A limitID is the same for the rows of one limit under all names of a client.
+type limitID struct{ rule, variant string }
+
+func (r *row) limitID() limitID {
+	rule := r.winner.Rule
+	if !r.isInCode() {
+		return limitID{rule.FullName(), fmt.Sprintf("%q", r.others())}
+	}
+	name := r.countedName()
+	variant := fmt.Sprint(rule.Algorithm, counter.Period(name, &rule.Spec), rule.Shadow) // two limits in code may have the same name
+	if name != rule.Name {                                                               // or the same label
+		variant += fmt.Sprint(" ", r.Limit, " ", name)
+	}
+	return limitID{rule.FullName(), variant}
+}
+
 // onePerLimit merges the rows of a client's several names. The result shows the counter with the least left, which
 // is the counter that decides. As in a verdict, a per-IP backstop appears only if it denies.
 func onePerLimit(all []row) []row {
 	rows := make([]row, 0, len(all))
-	index := make(map[[3]string]int, len(all))
+	type limitInTier struct {
+		limitID
+		tier string
+	}
+	index := make(map[limitInTier]int, len(all))
 	for _, r := range withoutSecondCounts(all) {
-		id := [3]string{r.Tier, r.winner.Rule.FullName(), fmt.Sprintf("%q", r.others())}
-		if r.isInCode() { // two limits in code may have the same name
-			rule := r.winner.Rule
-			id[2] = fmt.Sprint(rule.Algorithm, counter.Period(r.countedName(), &rule.Spec), rule.Shadow)
-			if name := r.countedName(); name != r.winner.Rule.Name { // or the same label
-				id[2] += fmt.Sprint(" ", r.Limit, " ", name)
-			}
-		}
+		id := limitInTier{r.limitID(), r.Tier}
 		if i, found := index[id]; found {
 			rows[i].merge(&r)
 			continue
@@ -236,6 +253,8 @@ func (r *row) merge(other *row) {
 
 func (r *row) isFullerThan(other *row) bool {
 	switch {
+	case r.Limit != other.Limit && r.Remaining != other.Remaining: // a raise or an entry applies to only one name
+		return r.Remaining < other.Remaining
 	case r.total() != other.total():
 		return r.total() > other.total()
 	case r.Regional && r.Remaining != other.Remaining: // they have borrowed different amounts

@@ -45,14 +45,13 @@ func (c *foundCounter) isNeighborOf(req *limit.Request) bool {
 	return c.isInCode() && c.alias.Client == "" && isWide(req)
 }
 
-// showWideNetwork shows the limits of req's key as those of the network that the key stands for.
-func showWideNetwork(found *status.Lookup, req *limit.Request) {
-	if !isWide(req) {
-		return
-	}
-	for i := range found.Limits {
+// showWideNetworks shows the limits of a key that stands for a network as those of the network. The rows are those of the
+// lookup's limits.
+func showWideNetworks(found *status.Lookup, rows []row) {
+	for i := range rows {
 		l := &found.Limits[i]
-		if l.Origin != status.OriginCode && l.Subject == subjectOf(req) {
+		req := rows[i].request
+		if isWide(req) && l.Origin != status.OriginCode && l.Subject == subjectOf(req) {
 			l.Subject = status.Subject{Kind: status.AddressSubject, Name: req.Client}
 		}
 	}
