@@ -43,6 +43,14 @@ func (c *command) serviceArguments(args []string) (help bool, ignored int) {
 	return help, ignored
 }
 
+// acceptSpellings makes the flags of a command and of its subcommands accept values such as "yes" and "7d".
+func acceptSpellings(cmd *cobra.Command) {
+	settings.AcceptSpellings(cmd.Flags())
+	for _, sub := range cmd.Commands() {
+		acceptSpellings(sub)
+	}
+}
+
 // exactArgs requires n arguments, which the command's Use names.
 func exactArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {

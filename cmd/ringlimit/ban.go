@@ -18,13 +18,13 @@ import (
 	"github.com/ringlimit/ringlimit/internal/bans/lists"
 	"github.com/ringlimit/ringlimit/internal/rules"
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
-	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 func (c *command) ban() *cobra.Command {
 	var end endFlags
 	var secret, literal, replace, dryRun, force bool
-	var from, reason string
+	var from blockFileFlags
+	var reason string
 	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "ban {IP-OR-KEY | --account NAME}",
 		Short: "Ban an IP address, a network or a client in the whole cluster",
@@ -37,15 +37,17 @@ same address, network or key again replaces the end time and the reason. Bans fr
 file and from published lists are independent: requests are denied as long as any ban lasts.
 
 --from loads a published list, and --reason names that list. The file has one address or
-network on each line, or is in Spamhaus's JSON form. It may also be a CSV file whose first
-column has the clients; keys need a header such as "client". Networks that are huge, or that
-include loopback, private, reserved or exempt addresses, are skipped with a warning.
+network on each line, or is in Spamhaus's JSON form. It may also be a CSV file. --column names
+the column with the clients. Without it, the first column has them, and keys need a header
+such as "client". Networks that are huge, or that include loopback, private, reserved or
+exempt addresses, are skipped with a warning.
 
 The ban survives restarts and changes to the rule file. It also denies Envoy's calls whose
 descriptors have the address or the key.`,
 		Example: `  ringlimit ban 192.0.2.0/24
   ringlimit ban cust_13 --for 1h --reason "card testing"
-  ringlimit ban --from drop.txt --reason drop --replace`,
+  ringlimit ban --from drop.txt --reason drop --replace
+  ringlimit ban --from orders.csv --column email --reason fraud`,
 		Args: orAccount(oneArgumentUnless("from")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			until, err := end.time(cmd)
@@ -75,13 +77,12 @@ descriptors have the address or the key.`,
 			return c.putBlock(cmd, node, entry)
 		},
 	})
-	settings.AcceptSpellings(cmd.Flags())
 	end.bind(cmd, "ban")
 	cmd.Flags().String("account", "", "ban all keys of this account")
 	cmd.Flags().BoolVar(&secret, "secret", false, "store only a hash of the key, whatever the node's settings; --secret=false keeps the key readable")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalUsage)
 	cmd.Flags().StringVar(&reason, "reason", "", "a note for operators, which the client never sees")
-	cmd.Flags().StringVar(&from, "from", "", "ban the addresses and networks in this `file`; - is stdin")
+	from.bind(cmd, "ban the addresses and networks in this `file`; - is stdin")
 	cmd.Flags().BoolVar(&replace, "replace", false, "with --from, end the bans of this list that are no longer in the file")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "with --from, print what would change, and change nothing")
 	cmd.Flags().BoolVar(&force, "force", false, "with --from, also ban huge, private and exempt networks")
@@ -229,7 +230,7 @@ func blocksText(w io.Writer, entries []rules.ListEntry) {
 	rows := [][]string{{"IP", "CLIENT", "ACCOUNT", "ROUTE", "UNTIL", "REASON"}}
 	for _, e := range entries {
 		client := strings.Trim(quoted(e.Client), `"`) // a key may have control characters
-		rows = append(rows, []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), printable(e.Account), cmp.Or(e.Route, "-"), endOf(e, "-"), tableCell(e.Reason)})
+		rows = append(rows, []string{cmp.Or(e.IP, "-"), cmp.Or(client, "-"), tableCell(e.Account), cmp.Or(e.Route, "-"), endOf(e, "-"), tableCell(e.Reason)})
 	}
 	if !slices.ContainsFunc(entries, func(e rules.ListEntry) bool { return e.Account != "" }) {
 		dropColumns(rows, "ACCOUNT")

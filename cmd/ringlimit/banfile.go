@@ -19,18 +19,37 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// readBlockFile returns the clients in a published list or a CSV file. The file "-" is stdin.
-func (c *command) readBlockFile(file string) (blocklist.List, error) {
-	if file == "" {
+// blockFileFlags are --from and --column, which name a published list or a CSV file. The file "-" is stdin.
+type blockFileFlags struct{ file, column string }
+
+func (f *blockFileFlags) bind(cmd *cobra.Command, fromUsage string) {
+	cmd.Flags().StringVar(&f.file, "from", "", fromUsage)
+	cmd.Flags().StringVar(&f.column, "column", "", "with --from, the `name` of the CSV column that has the clients (default: the first column)")
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case !cmd.Flags().Changed("column"):
+			return nil
+		case !cmd.Flags().Changed("from"):
+			return errors.New("--column: needs --from")
+		case strings.TrimSpace(f.column) == "":
+			return errors.New("--column: is empty; give a name from the file's header")
+		}
+		return nil
+	}
+}
+
+// readBlockFile returns the clients in a file.
+func (c *command) readBlockFile(from blockFileFlags) (blocklist.List, error) {
+	if from.file == "" {
 		return blocklist.List{}, errors.New("--from: is empty; name a file, or - for stdin")
 	}
-	name, text, err := readText(file)
+	name, text, err := readText(from.file)
 	if err != nil {
 		return blocklist.List{}, err
 	}
-	list, err := blocklist.Parse(name, string(text))
+	list, err := blocklist.Parse(name, string(text), from.column)
 	c.printWarnings(list.Warnings)
-	if list.Header != "" { // it might be a client with an unlucky name
+	if list.Header != "" && from.column == "" { // it might be a client with an unlucky name
 		fmt.Fprintf(c.stderr, "note: %s: %q is taken as the header\n", name, list.Header)
 	}
 	return list, err
@@ -54,8 +73,8 @@ func oneArgumentUnless(flags ...string) cobra.PositionalArgs {
 
 // blockFile adds the clients in a file to a change, and makes the change. Without force, it skips the networks that
 // could lock out the operator's own traffic.
-func (c *command) blockFile(cmd *cobra.Command, file string, change rules.BlockChange, force bool) error {
-	list, err := c.readBlockFile(file)
+func (c *command) blockFile(cmd *cobra.Command, from blockFileFlags, change rules.BlockChange, force bool) error {
+	list, err := c.readBlockFile(from)
 	if err != nil {
 		return err
 	}
@@ -126,14 +145,14 @@ func (c *command) warnOfLockouts(lockouts []lists.Lockout, force bool) {
 
 // unblockMany ends the bans that the flags of unban select: those of the clients in a file, those with a reason,
 // or a published list's ban of one address.
-func (c *command) unblockMany(cmd *cobra.Command, args []string, file, reason string) (err error) {
+func (c *command) unblockMany(cmd *cobra.Command, args []string, from blockFileFlags, reason string) (err error) {
 	change := rules.BlockChange{Reason: reason}
 	var list blocklist.List
 	switch {
 	case cmd.Flags().Changed("reason") && strings.TrimSpace(reason) == "":
 		err = errors.New("--reason: is empty; give the reason of the bans that you want to end")
 	case cmd.Flags().Changed("from"):
-		list, err = c.readBlockFile(file)
+		list, err = c.readBlockFile(from)
 		change.Remove = list.Networks
 	case len(args) > 0:
 		change.Remove = args

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringlimit/ringlimit/internal/admin/apiclient"
-	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 // verdict is the response to a check.
@@ -71,7 +70,6 @@ Exits with 0 if the request is allowed, 1 if it is denied, and 2 on an error.`,
 	f.BoolVar(&req.Secret, "secret", false, secretUsage)
 	f.BoolVar(&req.Peek, "peek", false, "show the result without counting the request")
 	c.server.bind(f)
-	settings.AcceptSpellings(f)
 	return cmd
 }
 

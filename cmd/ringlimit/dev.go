@@ -56,7 +56,6 @@ To change the rules, edit the rule file or use any node's admin API.`,
 	f.BoolVar(&o.SPOE, "spoe", false, "also run the HAProxy agent, on ports 7706, 7716, and so on")
 	f.BoolVar(&o.Container, "container", false, "accept connections from outside a Docker or Podman container, without a token; publish the ports only on 127.0.0.1")
 	f.DurationVar(&o.Deadline, "deadline", settings.Default().Deadline, "timeout for a check; raise it on a busy machine")
-	settings.AcceptSpellings(f)
 	c.addLogFormat(cmd)
 	return cmd
 }

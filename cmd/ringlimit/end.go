@@ -6,9 +6,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
-	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 // endFlags are --for and --until, which say when a ban or a raise ends.
@@ -19,12 +16,10 @@ type endFlags struct {
 
 // bind defines the flags. what is "ban" or "raise".
 func (f *endFlags) bind(cmd *cobra.Command, what string) {
-	own := pflag.NewFlagSet("end", pflag.ContinueOnError)
-	own.DurationVar(&f.length, "for", 0, "how long the "+what+" lasts, such as 1h or 7d")
-	own.StringVar(&f.until, "until", "", "when the "+what+" ends, such as 2027-01-17 or 2027-01-17T09:00:00Z")
-	describeValue(own.Lookup("for"), "a duration; write it like 30m, 12h, 7d or 2w")
-	settings.AcceptSpellings(own)
-	cmd.Flags().AddFlagSet(own)
+	flags := cmd.Flags()
+	flags.DurationVar(&f.length, "for", 0, "how long the "+what+" lasts, such as 1h or 7d")
+	flags.StringVar(&f.until, "until", "", "when the "+what+" ends, such as 2027-01-17 or 2027-01-17T09:00:00Z")
+	describeValue(flags.Lookup("for"), "a duration; write it like 30m, 12h, 7d or 2w")
 }
 
 // time returns the end, or the zero Time if the command has neither flag.

@@ -158,6 +158,7 @@ an unhealthy cluster), and 2 for an error.`,
 	root.SetFlagErrorFunc(flagError)
 	root.PersistentFlags().Var(&c.out.format, "output", "output format: text or json")
 	root.AddCommand(c.dev(), c.serve(), c.ratelimit(), c.check(), c.usage(), c.reset(), c.rules(), c.ban(), c.unban(), c.bans(), c.raise(), c.raises(), c.status(), c.ready(), c.top(), c.members(), c.locate(), c.begin(), c.backup(), c.restore(), c.plan(), c.createSecret(), c.version())
+	acceptSpellings(root)
 	return root
 }
 

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-
-	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 // resetResult is the response to POST /v1/reset.
@@ -81,7 +79,6 @@ with 2, unless you add --literal.`,
 	envoy.bindInPlaceOf(cmd, "rule", "limit", "route", "tier", "ip", "attribute", "account", "secret", "literal")
 	c.server.bind(f)
 	c.admin.bindAddress(f, c.env)
-	settings.AcceptSpellings(f)
 	return cmd
 }
 

@@ -16,7 +16,8 @@ import (
 
 func (c *command) unban() *cobra.Command {
 	var literal, liftFile bool
-	var from, reason string
+	var from blockFileFlags
+	var reason string
 	cmd := c.withAdminFlags(&cobra.Command{
 		Use:   "unban {IP-OR-KEY | --account NAME}",
 		Short: "End the ban of an IP address, a network or a client",
@@ -63,7 +64,7 @@ block that a rule's block_for has started, use "ringlimit reset".`,
 	cmd.Flags().String("account", "", "unban this account")
 	cmd.Flags().BoolVar(&liftFile, "rule-file", false, "also lift the rule file's ban")
 	cmd.Flags().BoolVar(&literal, "literal", false, literalUsage)
-	cmd.Flags().StringVar(&from, "from", "", "unban the clients in this `file`; the rule file's bans remain")
+	from.bind(cmd, "unban the clients in this `file`; the rule file's bans remain")
 	cmd.Flags().StringVar(&reason, "reason", "", "the published list whose bans to end; by itself, it unbans all addresses, networks and keys with this reason")
 	for _, flag := range []string{"from", "reason"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rule-file")

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"github.com/ringlimit/ringlimit/internal/server/settings"
 )
 
 // usageReport is the response to POST /v1/usage.
@@ -88,7 +86,6 @@ of the HTTP port.`,
 	c.server.bind(f)
 	c.admin.bindAddress(f, c.env)
 	export.bind(f, &c.out.format)
-	settings.AcceptSpellings(f)
 	return cmd
 }
 

@@ -1,5 +1,5 @@
 // Package blocklist reads lists of clients to ban: text with an address or network on each line, the JSON form of the
-// Spamhaus DROP lists, and CSV files whose first column has the clients.
+// Spamhaus DROP lists, and CSV files with the clients in one column.
 package blocklist
 
 import (
@@ -17,18 +17,20 @@ import (
 type List struct {
 	Networks []string // canonical and distinct, in the order of the file
 	Keys     []string // distinct; only a CSV file can have any
-	Header   string   // the name of the first column, if the file has a header
+	Header   string   // the name of the column with the clients, if the file has a header
 	Warnings []string // signs that the file is not complete
 }
 
 // Parse reads a list. The name is for messages. A list without any client is an error, because it is probably a
-// download that has failed.
-func Parse(name, text string) (List, error) {
+// download that has failed. With a columnName, the text must be a CSV file with that name in its header. Without one, the
+// first column of a CSV file has the clients.
+func Parse(name, text, columnName string) (List, error) {
 	// Files that were joined have a byte-order mark each.
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "").Replace(text)
-	r := &reader{name: name, seen: map[string]bool{}}
+	r := &reader{name: name, columnName: strings.TrimSpace(columnName), seen: map[string]bool{}}
 	read := r.readCSV
 	switch {
+	case columnName != "":
 	case isJSON(text):
 		read = r.readJSON
 	case hasOnlyAddresses(text):
@@ -45,9 +47,10 @@ func Parse(name, text string) (List, error) {
 
 // reader collects the clients of one file.
 type reader struct {
-	name string
-	list List
-	seen map[string]bool
+	name       string
+	columnName string // empty for the first column
+	list       List
+	seen       map[string]bool
 }
 
 // listLines yields the lines of a published list with their numbers, without comments and empty lines.

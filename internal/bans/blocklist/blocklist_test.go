@@ -25,7 +25,7 @@ func TestListsAsPeopleBringThem(t *testing.T) {
 		strings.ReplaceAll(spamhaus, ",", ",\n  "),
 		"[\n" + strings.ReplaceAll(strings.TrimSpace(spamhaus), "\n", ",\n") + "\n]\n",
 	} {
-		if got, err := Parse("list", text); err != nil || !slices.Equal(got.Networks, want) || len(got.Warnings) > 0 {
+		if got, err := Parse("list", text, ""); err != nil || !slices.Equal(got.Networks, want) || len(got.Warnings) > 0 {
 			t.Errorf("%q has %q, %v; want %q", text, got, err, want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 		first + "}":                       "list:2: has more text",
 		"[" + first:                       "list:",
 	} {
-		if _, err := Parse("list", text); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := Parse("list", text, ""); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v; want %s", text, err, want)
 		}
 	}
@@ -60,12 +60,12 @@ func TestErrorsNameTheLine(t *testing.T) {
 func TestNoCutOfAJSONListGoesUnnoticed(t *testing.T) {
 	whole, _, _ := strings.Cut(spamhaus, "\n"+`{"cidr":"2001`)
 	for n := range len(whole) {
-		if list, err := Parse("list", whole[:n]); err == nil && len(list.Warnings) == 0 {
+		if list, err := Parse("list", whole[:n], ""); err == nil && len(list.Warnings) == 0 {
 			t.Errorf("%q is taken for a whole list", whole[:n])
 		}
 	}
 	_, withoutFirst, _ := strings.Cut(whole, "\n")
-	if list, _ := Parse("list", withoutFirst); len(list.Warnings) != 1 {
+	if list, _ := Parse("list", withoutFirst, ""); len(list.Warnings) != 1 {
 		t.Errorf("a missing line gives the warnings %q", list.Warnings)
 	}
 }
@@ -77,7 +77,7 @@ func FuzzParse(f *testing.F) {
 	f.Add("sep=;\nclient;note\n\" ann\";\"a\nb\"\n;\n192.0.2.1;x")
 	f.Add(`[{"cidr":" 224.0.0.0/3"}, {"type":"metadata","records":null}]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		list, err := Parse("list", text)
+		list, err := Parse("list", text, "")
 		if err != nil || len(list.Networks) == 0 {
 			return
 		}
@@ -87,7 +87,7 @@ func FuzzParse(f *testing.F) {
 		}
 		asJSON, _ := json.Marshal(records)
 		for _, form := range []string{strings.Join(list.Networks, "\n"), string(asJSON)} {
-			if again, err := Parse("list", form); err != nil || !slices.Equal(again.Networks, list.Networks) {
+			if again, err := Parse("list", form, ""); err != nil || !slices.Equal(again.Networks, list.Networks) {
 				t.Errorf("%q is read again as %q, %v", list.Networks, again.Networks, err)
 			}
 		}

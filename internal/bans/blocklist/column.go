@@ -11,7 +11,7 @@ import (
 	"github.com/ringlimit/ringlimit/internal/rules/schema"
 )
 
-// A column says which clients the first column of a CSV file may have. Any text can be a key, even a title or the error
+// A column says which clients a column of a CSV file may have. Any text can be a key, even a title or the error
 // page of a failed download, so only a header can announce keys.
 type column int
 
@@ -71,7 +71,7 @@ func (c column) mismatch(text string) error {
 		return fmt.Errorf(`%.64q is not an email address; correct or remove the row, or name the column "client" if it has other keys too`, text)
 	}
 	return fmt.Errorf(`%.64q is not an IP address or network, and the file does not begin with a header such as "client", "ip" or "email"; `+
-		`write one address per line, like 192.0.2.1 or 2001:db8::/32, or put the clients in the first column under such a header`, text)
+		`write one address per line, like 192.0.2.1 or 2001:db8::/32, put the clients in the first column under such a header, or name their column with --column`, text)
 }
 
 func isAddress(text string) bool {
@@ -98,7 +98,7 @@ func (r *reader) addClient(row row, width int) error {
 		return errors.New("has more columns than the header; if the client has a comma, put it in quotes")
 	case entry.IP != "":
 		return r.add(strings.TrimSpace(text))
-	case row.isPadded:
+	case row.isPadded[0]:
 		return fmt.Errorf("%.64q has spaces around it; remove them, or put the client in quotes if they are part of it", strings.TrimSpace(text))
 	case columnUnder(text) != withoutHeader || noClient.MatchString(text):
 		return fmt.Errorf(`%.64q looks like a header, a total or a missing value; remove the row, and if it is a client, ban it with "ringlimit ban"`, text)

@@ -21,20 +21,28 @@ var (
 type row struct {
 	cells []string
 	line  int
-	// isPadded reports whether the first cell has spaces at its ends that are not inside quotes.
-	isPadded bool
+	// isPadded reports for each cell whether it has spaces at its ends that are not inside quotes.
+	isPadded []bool
 }
 
 func (r row) isEmpty() bool { return strings.TrimSpace(strings.Join(r.cells, "")) == "" }
 
-// readCSV takes the clients from the first column.
+// readCSV takes the clients from one column.
 func (r *reader) readCSV(text string) error {
 	rows, err := r.splitRows(text)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
+	if r.columnName != "" {
+		if err := r.moveColumnToFront(rows); err != nil {
+			return err
+		}
+	}
 	first := rows[0]
 	column := columnUnder(first.cells[0])
+	if column == withoutHeader && r.columnName != "" {
+		column = ofKeys
+	}
 	if column != withoutHeader {
 		r.list.Header = strings.TrimSpace(first.cells[0])
 		rows = slices.DeleteFunc(rows, func(other row) bool { return slices.Equal(other.cells, first.cells) }) // joined files repeat it
@@ -49,7 +57,7 @@ func (r *reader) readCSV(text string) error {
 
 // splitRows returns the rows that are not empty.
 func (r *reader) splitRows(text string) (rows []row, err error) {
-	skipped := preamble.FindString(text)
+	skipped := r.beforeFirstRow(text)
 	body := text[len(skipped):]
 	text = strings.Repeat("\n", strings.Count(skipped, "\n")) + body // so that lines keep their numbers
 	lines := strings.Split(text, "\n")
@@ -70,13 +78,28 @@ func (r *reader) splitRows(text string) (rows []row, err error) {
 		if err != nil {
 			return nil, err
 		}
-		line, start := records.FieldPos(0)
-		isQuoted := strings.HasPrefix(lines[line-1][start-1:], `"`)
-		next := row{cells: cells, line: line, isPadded: !isQuoted && (start > 1 || cells[0] != strings.TrimSpace(cells[0]))}
+		next := row{cells: cells, isPadded: findPadded(records, cells, lines)}
+		next.line, _ = records.FieldPos(0)
 		if !next.isEmpty() {
 			rows = append(rows, next)
 		}
 	}
+}
+
+// findPadded returns row.isPadded for the cells that records has just read from the lines.
+func findPadded(records *csv.Reader, cells, lines []string) []bool {
+	isPadded := make([]bool, len(cells))
+	for i, cell := range cells {
+		if cell == "" {
+			continue
+		}
+		number, start := records.FieldPos(i)
+		line := lines[number-1]
+		isQuoted := strings.HasPrefix(line[start-1:], `"`)
+		isIndented := start > 1 && rune(line[start-2]) != records.Comma
+		isPadded[i] = !isQuoted && (isIndented || cell != strings.TrimSpace(cell))
+	}
+	return isPadded
 }
 
 // addRow takes the client of a row. width is the number of cells in the file's first row.
@@ -84,7 +107,7 @@ func (r *reader) addRow(row row, column column, width int) error {
 	text := strings.TrimSpace(row.cells[0])
 	switch {
 	case text == "":
-		r.warn(fmt.Sprintf("skipping rows with an empty first column, such as line %d", row.line))
+		r.warn(fmt.Sprintf("skipping rows without a client, such as line %d", row.line))
 		return nil
 	case column == withoutHeader && slices.ContainsFunc(row.cells[1:], func(cell string) bool { return isLike(text, cell) }):
 		return errors.New("has several clients, or a range; write one client or network per line, or add a header if only the first column counts")

@@ -19,7 +19,7 @@ func TestCSVAsPeopleBringIt(t *testing.T) {
 		"sep=;\nIP-Adresse;Grund, kurz\n 192.0.2.1 ;a,b\n2001:db8::/32\n",
 		"# exported today\n\nremote_addr\tproxy\n192.0.2.1\t192.0.2.9\nremote_addr\tproxy\n2001:db8::/32\t\n",
 	} {
-		got, err := Parse("list", text)
+		got, err := Parse("list", text, "")
 		if err != nil || !slices.Equal(got.Networks, want) || len(got.Keys)+len(got.Warnings) > 0 {
 			t.Errorf("%q has %q, %v; want %q", text, got, err, want)
 		}
@@ -28,7 +28,7 @@ func TestCSVAsPeopleBringIt(t *testing.T) {
 
 func TestAFirstRowWithAnEmailAddressIsAClient(t *testing.T) {
 	for _, header := range []string{"", "email,orders\n", "E-Mail Address,orders\n"} {
-		got, err := Parse("list", header+"email@example.com,1\nbob@example.com ,2\n")
+		got, err := Parse("list", header+"email@example.com,1\nbob@example.com ,2\n", "")
 		if err != nil || !slices.Equal(got.Keys, []string{"email@example.com", "bob@example.com"}) {
 			t.Errorf("with %q: %q, %v", header, got, err)
 		}
@@ -36,7 +36,7 @@ func TestAFirstRowWithAnEmailAddressIsAClient(t *testing.T) {
 }
 
 func TestARowWithoutAClientIsReported(t *testing.T) {
-	got, err := Parse("list", "user\tnote\n\tbob\nann\t\n")
+	got, err := Parse("list", "user\tnote\n\tbob\nann\t\n", "")
 	if err != nil || !slices.Equal(got.Keys, []string{"ann"}) || len(got.Warnings) != 1 {
 		t.Errorf("%q, %v", got, err)
 	}
@@ -63,7 +63,7 @@ func TestAnAmbiguousCSVIsRefused(t *testing.T) {
 		"client\nann\u200b":               `list:2: "ann\u200b" has a line break or an invisible`,
 		"# x\nclient,n\nann,\"a\nbob,2\n": "list:3: is neither",
 	} {
-		if _, err := Parse("list", text); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := Parse("list", text, ""); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: %v; want %s", text, err, want)
 		}
 	}
@@ -81,12 +81,51 @@ func TestLawAnExportGivesExactlyItsKeys(t *testing.T) {
 		for _, key := range keys {
 			records = append(records, []string{key, rapid.StringMatching(`[a ,;"#\n\t]{0,6}`).Draw(t, "note")})
 		}
+		column := rapid.SampledFrom([]string{"", "api key"}).Draw(t, "column")
+		if column != "" && rapid.Bool().Draw(t, "last") {
+			for _, record := range records {
+				slices.Reverse(record)
+			}
+		}
 		if err := w.WriteAll(records); err != nil {
 			t.Fatal(err)
 		}
-		got, err := Parse("list", text.String())
+		got, err := Parse("list", text.String(), column)
 		if err != nil || !slices.Equal(got.Keys, keys) {
 			t.Fatalf("%q has %q, %v", text.String(), got, err)
 		}
 	})
+}
+
+func TestANamedColumn(t *testing.T) {
+	for _, text := range []string{
+		"id,Source Host\n1,192.0.2.1\n2,ann\n",
+		"source host,n\n192.0.2.1,1\nann,2\n",
+		"ip, Source Host ,n\n198.51.100.1, 192.0.2.1,1\nip, Source Host ,n\n198.51.100.2,ann\n",
+		"# by date, source host\nday;\"Source Host\"\n\"a\nb\";192.0.2.1\nshort\nempty;\n;ann\n",
+		"#,Source Host\n#1001,192.0.2.1\n#1002,ann\n",
+		"sep=;\n;Source Host\n0;192.0.2.1\n1;ann\n",
+	} {
+		got, err := Parse("list", text, "Source Host")
+		if err != nil || !slices.Equal(got.Networks, []string{"192.0.2.1"}) || !slices.Equal(got.Keys, []string{"ann"}) {
+			t.Errorf("%q has %q, %v", text, got, err)
+		}
+	}
+}
+
+func TestAnAmbiguousNamedColumnIsRefused(t *testing.T) {
+	for _, c := range []struct{ text, column, want string }{
+		{"id,addr\n1,192.0.2.1", "ip", `list:1: has no column "ip"; the header has ["id" "addr"]`},
+		{"192.0.2.1\n192.0.2.2", "ip", `list:1: has no column "ip"`},
+		{"ip,IP\n192.0.2.1,192.0.2.2", "ip", `list:1: has several columns named "ip"`},
+		{"id,ip\n1,unknown", "ip", `list:2: "unknown" is not an IP`},
+		{"name,key\nDoe, Ann,k1", "key", "list:2: has more columns"},
+		{"id,key\n1, k1", "key", `list:2: "k1" has spaces`},
+		{"id,key\n1,NULL", "key", `list:2: "NULL" looks like`},
+		{"id,key\n", "key", "list: has no"},
+	} {
+		if _, err := Parse("list", c.text, c.column); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("%q: %v; want %s", c.text, err, c.want)
+		}
+	}
 }
