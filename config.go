@@ -236,7 +236,7 @@ func publicError(err error) error {
 func (c *Config) internal() node.Config {
 	return node.Config{
 		Name:             c.Name,
-		Rules:            (*internal.Set)(c.Rules),
+		Rules:            internal.Unwrap(c.Rules),
 		IgnorePathCase:   c.IgnorePathCase,
 		Names:            internal.Names(c.Names),
 		Identity:         c.Identity,

@@ -25,7 +25,7 @@ func startCluster(t *testing.T, size int, set *rules.Set) (handlers []http.Handl
 	var join []string
 	for i := range size {
 		node, err := node.Start(t.Context(), node.Config{
-			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: (*internal.Set)(set),
+			Name: fmt.Sprint("n", i), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Join: join, Rules: internal.Unwrap(set),
 			Names: internal.HashedNames, Secret: []byte("the secret of the test cluster"),
 		})
 		if err != nil {

@@ -73,7 +73,7 @@ func serversAt(t *testing.T, servers client.Config) *remote.Checker {
 func quiet() Option { return Logger(slog.New(slog.DiscardHandler)) }
 
 func nodeWith(t *testing.T, set *rules.Set) *node.Node {
-	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: (*rulestest.Set)(set), Logger: slog.New(slog.DiscardHandler)})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: rulestest.Internal(set), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,13 +7,12 @@ import (
 	"github.com/ringlimit/ringlimit/internal/usage/search"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/owner"
-	"github.com/ringlimit/ringlimit/rules"
 )
 
 // fixedRules implements engine.Rules.
-type fixedRules struct{ set *rules.Set }
+type fixedRules struct{ set *internal.Set }
 
-func (r fixedRules) Set() *internal.Set { return (*internal.Set)(r.set) }
+func (r fixedRules) Set() *internal.Set { return r.set }
 
 // counters implements engine.Counters with the table and the clock of a Limiter.
 type counters struct{ limiter *Limiter }

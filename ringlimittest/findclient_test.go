@@ -40,7 +40,7 @@ func tieredSet(t *testing.T) *rules.Set {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return (*rules.Set)((*rulestest.Set)(set).WithIPv6Prefix(56))
+	return rulestest.Public(rulestest.Internal(set).WithIPv6Prefix(56))
 }
 
 // Whichever key and tier a client was counted under, usage finds the denial by any name of the client, and a

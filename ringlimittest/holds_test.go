@@ -38,7 +38,7 @@ func ExampleLimiter_Reserve() {
 }
 
 func startNode(t *testing.T, set *rules.Set) *node.Node {
-	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: (*rulestest.Set)(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: rulestest.Internal(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

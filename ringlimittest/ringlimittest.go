@@ -71,7 +71,7 @@ func New(set *rules.Set) *Limiter {
 	l.table = engine.NewTable(owner.Config{Partitions: 1, Now: func() int64 { return l.now.UnixNano() }})
 	l.holds = l.newRegistry()
 	l.engine = engine.New(engine.Config{
-		Rules:    fixedRules{set},
+		Rules:    fixedRules{internal.Unwrap(set)},
 		Counters: counters{l},
 		Holds:    l.holds,
 		Explain:  explain.JSON[*internal.Set],

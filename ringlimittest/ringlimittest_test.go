@@ -68,7 +68,7 @@ func TestLawDecidesAsANode(t *testing.T) {
 	set := rules.MustNew(
 		rules.Tier("default", rules.Per("user", 5, year), rules.Per("address", 13, year).CountBy("ip"), strict),
 		rules.Tier("gold", rules.Per("user", 7, year), shadow))
-	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: (*rulestest.Set)(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
+	node, err := node.Start(t.Context(), node.Config{Name: "node", Rules: rulestest.Internal(set), Peer: "127.0.0.1:0", Gossip: "127.0.0.1:0", Deadline: time.Minute / 2})
 	if err != nil {
 		t.Fatal(err)
 	}

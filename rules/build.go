@@ -24,7 +24,7 @@ func New(entries ...Entry) (*Set, error) {
 	}
 	bad, ok := errors.AsType[*schema.Error](err)
 	if !ok {
-		return (*Set)(set), err
+		return internal.Wrap[Set](set), err
 	}
 	var problems []error // without lines and columns, which nobody has written
 	for _, p := range bad.Problems {

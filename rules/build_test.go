@@ -15,7 +15,7 @@ import (
 
 func TestNewCountsClients(t *testing.T) {
 	set := MustNew(Tier("free", PerMinute("per-user", 10)), Client("cust_42", "free"))
-	if n := (*internal.Set)(set).Clients("free"); n != 1 {
+	if n := internal.Unwrap(set).Clients("free"); n != 1 {
 		t.Errorf("the tier has %d clients, want 1", n)
 	}
 }
@@ -95,7 +95,7 @@ func wantSameAsFile(t *testing.T, built *Set, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, want := (*internal.Set)(built), (*internal.Set)(parsed)
+	got, want := internal.Unwrap(built), internal.Unwrap(parsed)
 	if changes := diff.Sets(want, got); len(changes) > 0 || string(got.LimitsJSON()) != string(want.LimitsJSON()) {
 		t.Errorf("%v\n%s\n%s", changes, got.LimitsJSON(), want.LimitsJSON())
 	}

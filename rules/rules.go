@@ -20,7 +20,7 @@ import (
 )
 
 // Set is a compiled set of rules. It is immutable and safe for concurrent use. The zero Set has no rules.
-type Set internal.Set
+type Set internal.Opaque
 
 // Parse parses and compiles a rule file in YAML or JSON, or a configuration file for Envoy's rate limit service.
 // The argument file is the name to use in messages. The error is an *[Error] that lists all problems, not just
@@ -29,7 +29,7 @@ func Parse(file string, data []byte) (*Set, error) {
 	set, err := internal.ParseToStore(file, data, upgrade.Measure)
 	bad, ok := errors.AsType[*schema.Error](err)
 	if !ok {
-		return (*Set)(set), err
+		return internal.Wrap[Set](set), err
 	}
 	public := &Error{More: bad.More}
 	for _, p := range bad.Problems {

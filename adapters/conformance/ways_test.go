@@ -63,7 +63,7 @@ func openWithServer(t *testing.T, set *rules.Set, defaults ...limiter.Option) *l
 }
 
 func startServer(t *testing.T, set *rules.Set) (address string) {
-	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: (*rulestest.Set)(set), Logger: slog.New(slog.DiscardHandler)})
+	node, err := node.Start(t.Context(), node.Config{Name: "a", NoPorts: true, Rules: rulestest.Internal(set), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

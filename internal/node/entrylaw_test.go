@@ -262,7 +262,7 @@ func TestLawEntryPointsAgree(t *testing.T) {
 		set := g.rules()
 		naming := oneOf(g, internal.PlainNames, internal.PlainNames, internal.HashedNames, internal.BothNames)
 		entries, nodes := entryPoints(t, set, naming)
-		limiter := ringlimittest.New((*rules.Set)(set))
+		limiter := ringlimittest.New(rulestest.Public(set))
 		if naming == internal.PlainNames { // it hashes no names
 			entries["ringlimittest"] = viaGo(t, limiter, limiter.Check)
 		}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/ringlimit/ringlimit/internal/customer/keytext"
 	"github.com/ringlimit/ringlimit/internal/rules"
+	"github.com/ringlimit/ringlimit/internal/rules/rulestest"
 	"github.com/ringlimit/ringlimit/internal/rulestore/live"
 	"github.com/ringlimit/ringlimit/internal/status"
 	"github.com/ringlimit/ringlimit/internal/testkit/bubble"
 	"github.com/ringlimit/ringlimit/limit"
 	"github.com/ringlimit/ringlimit/ringlimittest"
-	public "github.com/ringlimit/ringlimit/rules"
 )
 
 const fivePerHour = `tiers: {default: [{name: all, algorithm: fixed_window, limit: 5, window: 1h}]}`
@@ -102,7 +102,7 @@ func TestEveryEntryPointAcceptsHugeNumbersAndLongKeys(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		set := parseRules(t, fivePerHour)
 		entries, _ := entryPoints(t, set, rules.PlainNames)
-		limiter := ringlimittest.New((*public.Set)(set))
+		limiter := ringlimittest.New(rulestest.Public(set))
 		entries["ringlimittest"] = viaGo(t, limiter, limiter.Check)
 		for name, entry := range entries {
 			for i, l := range limits {

@@ -10,4 +10,8 @@ import (
 type Set = internal.Set
 
 // MustNew is like [rules.MustNew], but returns the internal form.
-func MustNew(entries ...rules.Entry) *Set { return (*Set)(rules.MustNew(entries...)) }
+func MustNew(entries ...rules.Entry) *Set { return Internal(rules.MustNew(entries...)) }
+
+// Internal and Public convert between the two forms.
+func Internal(set *rules.Set) *Set { return internal.Unwrap(set) }
+func Public(set *Set) *rules.Set   { return internal.Wrap[rules.Set](set) }
