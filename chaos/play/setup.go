@@ -2,6 +2,7 @@ package play
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -131,7 +132,7 @@ func (st *stage) await(ctx context.Context, a *scenario.Await) error {
 	return within(ctx, a.Within, func(ctx context.Context) error {
 		return cluster.AwaitEach(ctx, nodes, func(n *cluster.Node) error {
 			if text, err := n.Show(ctx, a.In); err != nil || !strings.Contains(text, a.Text) {
-				return fmt.Errorf("%s does not show %q in %s, but %.300q (%v)", n.Name, a.Text, a.In, text, err)
+				return errors.Join(fmt.Errorf("%s does not show %q in %s, but %.300q", n.Name, a.Text, a.In, text), err)
 			}
 			return nil
 		})

@@ -73,7 +73,7 @@ func TestLaterDisguisesAreKeptInTheRemainder(t *testing.T) {
 
 // Every entry is packed when its checksum is computed, and most entries need no disguise.
 func TestPlainBodyIsNotCopied(t *testing.T) {
-	name := schema.EntityName{clientKind, "alice"}
+	name := schema.EntityName{Kind: clientKind, Name: "alice"}
 	body := []byte(`{"tier":"pro","rules":[{"name":"a","by":["client"],"limit":5,"durability":"auto"}]}`)
 	if got := Unpack(name, Pack(name, body)); len(got) != len(body) || &got[0] != &body[0] {
 		t.Errorf("the result is a copy: %s", got)
@@ -89,7 +89,7 @@ func TestPackedFormNeverChanges(t *testing.T) {
 			`"f":[{"i":1,"k":"counter","v":"c"},{"i":2,"k":"by","v":["client"]},{"i":3,"k":"always","v":true}]}]}`
 		openingBrace = "\t\n\r\n"
 	)
-	packed := Pack(schema.EntityName{clientKind, "alice"}, []byte(body))
+	packed := Pack(schema.EntityName{Kind: clientKind, Name: "alice"}, []byte(body))
 	if !bytes.HasPrefix(packed, []byte(wantOlder+openingBrace)) {
 		t.Fatalf("the packed form is %q", packed)
 	}
@@ -100,7 +100,7 @@ func TestPackedFormNeverChanges(t *testing.T) {
 
 // Whatever a peer sends, unpacking must not panic, and a remainder is used only if it packs to the same bytes.
 func FuzzUnpackEntity(f *testing.F) {
-	name := schema.EntityName{clientKind, "alice"}
+	name := schema.EntityName{Kind: clientKind, Name: "alice"}
 	for _, body := range []string{
 		`{"tier":"pro","billing_day":17,"overrides":{"monthly":{"limit":9,"durability":"disk"}},"rules":[]}`,
 		`{"rules":[{"name":"a","counter":"c","by":["client"],"always":true,"durability":"disk"}]}`,

@@ -3897,7 +3897,7 @@ func (x *HeartbeatReply) GetRecords() *Records {
 	return nil
 }
 
-// RulesRequest says what rules the caller has. The terms are those of package internal/rules/live.
+// RulesRequest says what rules the caller has. The terms are those of package internal/rulestore/live.
 type RulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Of all that it has; in the first message only.
