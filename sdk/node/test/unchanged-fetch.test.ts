@@ -130,7 +130,11 @@ const frameworks: Framework[] = [
     name: "Hono",
     paths: [...Object.keys(routes), "/own-text", ...(bun ? ["/file"] : [])],
     chunksHeldBodies: true,
-    start: (t, limited) => listen(t, honoApp(new Hono().use(cors()), limited).fetch),
+    start(t, limited) {
+      const app = new Hono();
+      app.use(cors());
+      return listen(t, honoApp(app, limited).fetch);
+    },
   },
   // Other middleware, such as cors(), fails on the responses that the standard does not accept. So does Hono itself for HEAD.
   {
