@@ -15,18 +15,29 @@ func isCollection(path string) bool {
 	return isEntity && e.Name == name || path == keysPath
 }
 
-// moveNameToPath turns /v1/clients/?name=a%2F%2Fb into a request for the client a//b. A name is safe only in the
-// query: browsers remove ".." from a path, and a proxy that strips a prefix also decodes it and merges its slashes.
-// The change would then go to another customer.
+// nameHeader has a percent-encoded name that completes the path. Proxies log URLs, so it is the place for a key.
+const nameHeader = "Ringlimit-Name"
+
+// moveNameToPath turns /v1/clients/?name=a%2F%2Fb, or /v1/clients/ with a [nameHeader], into a request for the client
+// a//b. A name is not safe in the path: browsers remove "..", and a proxy that strips a prefix also decodes the path and
+// merges its slashes. The change would then go to another customer.
 func moveNameToPath(r *http.Request) (*http.Request, error) {
-	if r.URL.RawQuery == "" || !isCollection(r.URL.Path) {
+	inHeader := r.Header.Values(nameHeader)
+	if r.URL.RawQuery == "" && len(inHeader) == 0 || !isCollection(r.URL.Path) {
 		return r, nil
 	}
 	query, err := url.ParseQuery(r.URL.RawQuery)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, &limit.InputError{Field: "query", Problem: "cannot be parsed; percent-encode the name, as in ?name=a%2Fb"}
-	case len(query["name"]) > 1:
+	}
+	for _, encoded := range inHeader {
+		name, err := url.PathUnescape(encoded)
+		if err != nil {
+			return nil, &limit.InputError{Field: nameHeader, Problem: "cannot be parsed; percent-encode the name, as in a%2Fb"}
+		}
+		query.Add("name", name)
+	}
+	if len(query["name"]) > 1 {
 		return nil, &limit.InputError{Field: "name", Problem: "is given more than once"}
 	}
 	named := r.Clone(r.Context())

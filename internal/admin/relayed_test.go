@@ -124,3 +124,23 @@ func TestANameInTheQuery(t *testing.T) {
 		}
 	}
 }
+
+func TestANameInAHeader(t *testing.T) {
+	h := startNode(t).handler(withRoles())
+	support := "Ringlimit-Token: " + supportToken
+	for _, c := range []struct {
+		target, name string
+		want         int
+	}{
+		{"/v1/blocked/", "client%3Da+b%2F%2F%C3%A4", http.StatusCreated},
+		{"/v1/blocked/client=a+b%2F%2F%C3%A4", "", http.StatusOK}, // the same entry
+		{"/v1/dry-run/blocked/", "client%3Db", http.StatusOK},
+		{"/v1/blocked/", "ip%3D0.0.0.0%2F0", http.StatusForbidden},
+		{"/v1/blocked/?name=client%3Db", "client%3Dc", http.StatusBadRequest},
+		{"/v1/blocked/", "client%3D%zz", http.StatusBadRequest},
+	} {
+		if got := call(h, "PUT", c.target, "{}", support, "Ringlimit-Name: "+c.name).Code; got != c.want {
+			t.Errorf("%+v: status %d", c, got)
+		}
+	}
+}
