@@ -74,7 +74,7 @@ func TestHistoryNamesTheTokenOfEachChange(t *testing.T) {
 		got = append(got, fmt.Sprint(name, change.Subjects))
 	}
 	const bob, ann = "[{key ~uaokZFob2hl3TphB}]", "[{key ~zG8RQID6B-G_iDpX}]"
-	want := []string{"fay" + bob, "sam" + ann, "ops[]", "[]", "fay[]", "sam[{address 192.0.2.1}]", "sam" + ann, "fay[]"}
+	want := []string{"fay" + bob, "sam" + ann, "ops[]", "[]", "fay[{address 198.51.100.0/24}]", "sam[{address 192.0.2.1}]", "sam" + ann, "fay[]"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

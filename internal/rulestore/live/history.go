@@ -173,6 +173,8 @@ func subjectOfEntry(about rules.ListEntry) status.Subject {
 		return status.Subject{Kind: status.AccountSubject, Name: about.Account}
 	case err == nil:
 		return status.Subject{Kind: status.AddressSubject, Name: ip.String()}
+	case about.Client == "" && about.IP != "": // a network
+		return status.Subject{Kind: status.AddressSubject, Name: about.IP}
 	}
 	return status.Subject{Kind: status.KeySubject, Name: about.Client}
 }
