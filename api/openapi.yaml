@@ -8,7 +8,8 @@ info:
     (port 7704). You can call any node. See docs/reference/http-api.md for examples.
 
     On the admin port, a name at the end of a path can also go into the query, as in `/v1/clients/?name=a%2F%2Fb`.
-    Use that form behind a proxy, which may change the path.
+    Use that form behind a proxy, which may change the path. To keep a key out of the proxy's log, send the
+    percent-encoded name in the header `Ringlimit-Name` instead.
 
     These rules apply to all operations:
 
@@ -5059,6 +5060,20 @@ components:
           description: The customer's denials in the last minute. Only with `search` or `subject`.
           type: array
           items: {$ref: '#/components/schemas/TopClient'}
+        denials_incomplete:
+          description: Denials may be missing, because a node did not answer or had too many denials to remember all of them.
+          type: boolean
+        changes:
+          description: The customer's items of the history, newest first. Only with `search` or `subject`.
+          type: array
+          items: {$ref: '#/components/schemas/Change'}
+        shown_as:
+          description: The name of `subject` to show to people. It is a hidden name if the key may be a credential. Only with `search` or `subject`.
+          type: string
+        aliases:
+          description: The hidden names that entries, lists and the history may have in place of the key. Only with `search` or `subject`.
+          type: array
+          items: {type: string}
 
     Subject:
       description: A customer.
@@ -5328,6 +5343,12 @@ components:
           description: The activity of each rule. Rules that affect the most clients come first.
           type: array
           items: {$ref: '#/components/schemas/RuleActivity'}
+        refused_truncated:
+          description: True if more clients were denied than `refused` lists. It has room for 100 clients, and for 100 more of dry runs.
+          type: boolean
+        near_truncated:
+          description: The same for `near`.
+          type: boolean
         estimated:
           description: True if there were too many denials or clients to count exactly.
           type: boolean

@@ -32,7 +32,7 @@ Dry runs are marked "shadow", and come after the enforced limits.`,
 			return c.fetch(cmd.Context(), "/v1/top", &top, func(w io.Writer) { printTop(w, &top, lines) })
 		},
 	})
-	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "number of rows in each list; JSON output ignores this flag and shows up to 100 clients")
+	cmd.Flags().IntVarP(&lines, "lines", "n", 10, "number of rows in each list; JSON output ignores this flag and shows up to 100 clients, and 100 for dry runs")
 	return cmd
 }
 
@@ -95,17 +95,8 @@ func clientOf(c *status.Client) string {
 	return printable(c.Client)
 }
 
-// ruleName returns the name of a rule for a table. A limit in code has no tier, so it is marked instead.
-func ruleName(rule string) string {
-	name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/")
-	switch {
-	case !isInCode:
-		return printable(rule)
-	case name == "*":
-		return "other limits in code"
-	}
-	return printable(name) + " (in code)"
-}
+// ruleName returns the name of a rule for a table.
+func ruleName(rule string) string { return printable(status.RuleName(rule)) }
 
 func ruleOf(c *status.Client) string {
 	rule := ruleName(c.Rule)

@@ -71,7 +71,7 @@ func TestWaitingSettlesHoldUpNoOtherCall(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		cfg := serverConfig("owner", holding(testPartitions))
 		cfg.Keeper = slowKeeper{}
-		cfg.Report = func() ([]byte, error) { return nil, nil }
+		cfg.Report = func(bool) ([]byte, error) { return nil, nil }
 		n := newNetwork()
 		serve(t, cfg, n.listen(ownerMember.Peer))
 		pool := newPool(t, n.dial)
@@ -91,7 +91,7 @@ func TestWaitingSettlesHoldUpNoOtherCall(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		update(false)
-		_, err := pool.Report(t.Context(), ownerMember)
+		_, err := pool.Report(t.Context(), ownerMember, false)
 		if err != nil || time.Since(began) > 0 {
 			t.Errorf("other calls took %v: %v", time.Since(began), err)
 		}

@@ -82,8 +82,8 @@ type ServerConfig struct {
 	// Reach connects to a peer's own port, as Pool.Connect does. Nil: peers are told that they are
 	// reached.
 	Reach func(ctx context.Context, from membership.NodeID, boot membership.BootID) error
-	// Report returns this node's status report. Nil: it does not.
-	Report func() ([]byte, error)
+	// Report returns this node's status report; see [Pool.Report]. Nil: it does not.
+	Report func(allDenied bool) ([]byte, error)
 	// MergeHistory takes the history that a member sends with [Pool.ExchangeHistory]. Nil: it is ignored.
 	MergeHistory func(history []byte) error
 	// TLS is required of every caller. Only tests leave it nil.

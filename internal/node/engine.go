@@ -58,7 +58,7 @@ func newView(n *Node) *usage.View {
 	cfg.Bans = n.Bans
 	cfg.ListEntry = n.ListEntry
 	cfg.Raise = n.Raise
-	cfg.Denied = func(ctx context.Context) []status.Client { return n.Status(ctx).Refused }
+	cfg.Recent = func(ctx context.Context) status.Recent { return n.survey(ctx, true).Recent() }
 	cfg.Cluster = &usage.Cluster{
 		ReceiptOf:    func(counter []byte) []byte { return n.table.PaymentsName(n.seed.ID(counter)) },
 		Forget:       n.forgetEverywhere,

@@ -21,6 +21,15 @@ import (
 // Status collects reports from all members: problems, the most-denied clients, and clients near their
 // limits. It takes up to 1.5 seconds if a member does not answer.
 func (n *Node) Status(ctx context.Context) status.Cluster {
+	cluster := n.survey(ctx, false).Status()
+	cluster.Kind = n.cfg.kind()
+	n.nameClients(cluster.Rules)
+	nameRaises(cluster.Rules, n.Rules())
+	return cluster
+}
+
+// survey asks all members for their reports. With allDenied, those have every denied client that a member remembers.
+func (n *Node) survey(ctx context.Context, allDenied bool) *watch.Survey {
 	ctx, cancel := context.WithTimeout(ctx, watch.ReportTime)
 	defer cancel()
 	owned := map[membership.NodeID]int{}
@@ -31,20 +40,15 @@ func (n *Node) Status(ctx context.Context) status.Cluster {
 		if m.State == membership.Serving && owned[m.ID] == 0 && n.driver.Draining(m) { // the ring knows it before gossip does
 			m.State = membership.Draining
 		}
-		report, err := n.reportOf(ctx, m)
+		report, err := n.askForReport(ctx, m, allDenied)
 		return watch.Answer{Member: m, Partitions: owned[m.ID], Report: report, Err: err}
 	})
 	sample, _ := sampleOf(n.Rules())
-	survey := watch.Survey{
+	return &watch.Survey{
 		Cluster: n.cfg.Cluster, Node: n.Name(), Time: time.Now(), Expect: n.cfg.Expect,
 		Rules: sample, HasBlocks: n.Rules().Lists().HasBans(), LimitsInCode: n.cfg.LimitsInCode, Answers: answers,
 		Instance: n.cfg.Instance != nil,
 	}
-	cluster := survey.Status()
-	cluster.Kind = n.cfg.kind()
-	n.nameClients(cluster.Rules)
-	nameRaises(cluster.Rules, n.Rules())
-	return cluster
 }
 
 // nameRaises names the raises for everyone as the list of raises does. If a rule has the name of the limit in code, the
@@ -64,10 +68,14 @@ func nameRaises(listed []status.Rule, set *rules.Set) {
 }
 
 func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report, error) {
+	return n.askForReport(ctx, m, false)
+}
+
+func (n *Node) askForReport(ctx context.Context, m membership.Member, allDenied bool) (*watch.Report, error) {
 	if m.ID == n.id() {
-		return n.report(), nil
+		return n.report(allDenied), nil
 	}
-	data, err := n.pool.Report(ctx, m)
+	data, err := n.pool.Report(ctx, m, allDenied)
 	if err != nil {
 		return nil, err
 	}
@@ -90,8 +98,11 @@ func (n *Node) scrapedWarnings() []string {
 	return n.Warnings()
 }
 
-func (n *Node) report() *watch.Report {
+func (n *Node) report(allDenied bool) *watch.Report {
 	r := n.recorder.Report()
+	if allDenied {
+		r.Refused = n.recorder.AllDenied()
+	}
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = watch.NewHistory(n.history.Items(), n.id())
 	r.RulesVersion = n.RulesSummary().Version

@@ -57,10 +57,22 @@ type Lookup struct {
 	Raises            []Raise    `json:"raises,omitempty"`    // those of the key, its account and its address, and those of its limits for everyone
 
 	// Only a lookup of a Subject has the remaining fields. Keys has the first 100 of the KeyCount keys whose entries name
-	// the account. Denials has the customer's items of [Top].Refused.
+	// the account.
 	Keys     []Subject `json:"keys,omitempty"`
 	KeyCount int       `json:"key_count,omitzero"`
-	Denials  []Client  `json:"denials,omitempty"`
+	// ShownAs is the Subject's name for people, which is a hidden name if the key may be a credential. Aliases has the
+	// hidden names that entries, lists and the history may have in place of the key.
+	ShownAs string   `json:"shown_as,omitempty"`
+	Aliases []string `json:"aliases,omitempty"`
+	Recent
+}
+
+// Recent has the denials of the last [Window], and the history, of a cluster or of one customer.
+type Recent struct {
+	Denials []Client `json:"denials,omitempty"` // in the order of [Top].Refused
+	// DenialsIncomplete reports that a node did not answer, or had too many denials to remember all of them.
+	DenialsIncomplete bool     `json:"denials_incomplete,omitzero"`
+	Changes           []Change `json:"changes,omitempty"` // rule changes and resets, newest first
 }
 
 // Block is an entry of the list blocked that matches a client, on all routes or on some.

@@ -5,7 +5,10 @@ package status
 
 import (
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/ringlimit/ringlimit/limit"
 )
 
 const (
@@ -45,6 +48,9 @@ type Top struct {
 	Refused []Client  `json:"refused"` // most often denied first, but dry runs after all enforced limits
 	Near    []Client  `json:"near"`    // clients not denied yet, least remaining quota first; dry runs last
 	Rules   []Rule    `json:"rules"`   // the rules that deny most first
+	// RefusedTruncated and NearTruncated report that a list has only the top clients.
+	RefusedTruncated bool `json:"refused_truncated,omitzero"`
+	NearTruncated    bool `json:"near_truncated,omitzero"`
 	// Estimated reports whether the counts are estimates, because there were too many denials or
 	// clients to count exactly.
 	Estimated bool `json:"estimated"`
@@ -206,6 +212,18 @@ type Rule struct {
 
 	// Raise is nil unless this is an enforced limit in code that a raise for everyone would change.
 	Raise *RaiseForEveryone `json:"raise,omitempty"`
+}
+
+// RuleName returns the full name of a rule for people. A limit in code has no tier, so it is marked instead.
+func RuleName(rule string) string {
+	name, isInCode := strings.CutPrefix(rule, limit.CallerTier+"/")
+	switch {
+	case !isInCode:
+		return rule
+	case name == "*":
+		return "other limits in code"
+	}
+	return name + " (in code)"
 }
 
 // RaiseForEveryone has what an operator needs to raise a limit in code for all its clients.

@@ -27,8 +27,8 @@ const (
 	retryPause     = 100 * time.Millisecond
 )
 
-// FindCustomer is Lookup for a subject. It adds the keys of the account and the recent denials. req may have a tier, a
-// route, an IP address and attributes.
+// FindCustomer is Lookup for a subject. It adds the keys of the account, and the recent denials and changes. req may have
+// a tier, a route, an IP address and attributes.
 //
 // If the subject has no Kind, its name may be a key, an address, an account, an attribute, a value in Envoy's
 // descriptors, or the client of a store. The result is then for the first of these that the cluster knows.
@@ -39,11 +39,14 @@ func (v *View) FindCustomer(ctx context.Context, subject status.Subject, req lim
 	if err != nil {
 		return status.Lookup{}, err
 	}
-	if v.cfg.Denied != nil {
-		found.Denials = ownDenials(set, &found, v.cfg.Denied(ctx))
-	}
 	requireEvidence(&found)
 	v.addBanEntry(&found, set)
+	v.addShownName(&found, set, f)
+	if v.cfg.Recent != nil {
+		found.Recent = v.cfg.Recent(ctx)
+		found.Denials = ownDenials(set, &found, found.Denials)
+		found.Changes = ownChanges(v.reader(set), &found, found.Changes)
+	}
 	return found, nil
 }
 

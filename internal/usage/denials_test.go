@@ -35,7 +35,7 @@ clients: {k1: {account: acme}, k2: {account: acme}, k3: {account: other}}
 		{Rule: "/blocked", Client: "k1"},
 	}
 	w.changeView(func(cfg *usage.Config) {
-		cfg.Denied = func(context.Context) []status.Client { return slices.Clone(denied) }
+		cfg.Recent = func(context.Context) status.Recent { return status.Recent{Denials: slices.Clone(denied)} }
 	})
 	denialsOf := func(subject status.Subject, req limit.Request) (texts []string) {
 		for _, c := range w.find(subject, req).Denials {

@@ -40,6 +40,7 @@ type findings struct {
 	missed   error // why counters may be missing
 
 	hidden, readable []string // keys, by how the found counters have them
+	secret           []string // the hidden names of the counters that were marked as those of a credential
 }
 
 // A foundCounter is a counter that exists. Its Rule is nil.

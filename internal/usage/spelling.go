@@ -64,6 +64,9 @@ func (v *View) searchStored(ctx context.Context, f *findings) (search.Result, er
 		if found.Name.Spelling() == counter.Readable {
 			f.readable = appendNew(f.readable, found.Name.Key())
 		}
+		if found.Name.Spelling() >= counter.Secret {
+			f.secret = appendNew(f.secret, found.Name.Key())
+		}
 		result.Counters[i].Name = underKey(found.Name)
 	}
 	for i, alias := range result.Aliases {

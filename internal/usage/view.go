@@ -49,8 +49,8 @@ type Config struct {
 	ListEntry func(rules.EntityName) (body []byte, etag string, ok bool)
 	// Raise returns the raise with a name, unless it has ended. It may be nil.
 	Raise func(name string) (status.Raise, bool)
-	// Denied returns the cluster's recent denials. It may be nil.
-	Denied func(context.Context) []status.Client
+	// Recent returns the cluster's recent denials and changes. It may be nil.
+	Recent func(context.Context) status.Recent
 }
 
 // A View reads and empties the counters of customers. It is safe for concurrent use.

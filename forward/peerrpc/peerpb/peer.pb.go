@@ -3897,7 +3897,7 @@ func (x *HeartbeatReply) GetRecords() *Records {
 	return nil
 }
 
-// RulesRequest says what rules the caller has. The terms are those of package internal/rules/live.
+// RulesRequest says what rules the caller has. The terms are those of package internal/rulestore/live.
 type RulesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Of all that it has; in the first message only.
@@ -4384,7 +4384,9 @@ type ReportRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's history of changes, which the member merges into its own: a JSON array of the items of package
 	// internal/status/history. It may be empty.
-	History       []byte `protobuf:"bytes,1,opt,name=history,proto3" json:"history,omitempty"`
+	History []byte `protobuf:"bytes,1,opt,name=history,proto3" json:"history,omitempty"`
+	// Asks for every denied client that the member remembers, and not only for the top ones. 0.9.0 ignores it.
+	AllDenied     bool `protobuf:"varint,2,opt,name=all_denied,json=allDenied,proto3" json:"all_denied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4424,6 +4426,13 @@ func (x *ReportRequest) GetHistory() []byte {
 		return x.History
 	}
 	return nil
+}
+
+func (x *ReportRequest) GetAllDenied() bool {
+	if x != nil {
+		return x.AllDenied
+	}
+	return false
 }
 
 type ReportResponse struct {
@@ -5626,9 +5635,11 @@ const file_ringlimit_peer_v1_peer_proto_rawDesc = "" +
 	"\x06gossip\x18\x03 \x03(\fR\x06gossip\"\x0e\n" +
 	"\fReachRequest\"%\n" +
 	"\rReachResponse\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error\")\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\"H\n" +
 	"\rReportRequest\x12\x18\n" +
-	"\ahistory\x18\x01 \x01(\fR\ahistory\"$\n" +
+	"\ahistory\x18\x01 \x01(\fR\ahistory\x12\x1d\n" +
+	"\n" +
+	"all_denied\x18\x02 \x01(\bR\tallDenied\"$\n" +
 	"\x0eReportResponse\x12\x12\n" +
 	"\x04json\x18\x01 \x01(\fR\x04json2\x87\f\n" +
 	"\x04Peer\x12@\n" +

@@ -68,6 +68,9 @@ func (p *Policy) IsConverted() bool { return p != nil && p.converted.Load() }
 
 // IsPublic reports whether [Policy.MarkPublic] was called for a key.
 func (p *Policy) IsPublic(key string) bool {
+	if p == nil {
+		return false
+	}
 	_, isPublic := p.public.Load(key)
 	return isPublic
 }

@@ -48,6 +48,9 @@ func hasHint[T string | []byte](key T) bool {
 	return len(key) >= minHintedKey && string(key[:len(basic)]) != basic && isURLSafe(key[len(key)-hintChars:])
 }
 
+// IsLong reports whether a key has the length of a generated credential.
+func IsLong(key string) bool { return len(key) >= minHintedKey }
+
 // IsHidden reports whether name has the form of a result of [Hide].
 func IsHidden(name string) bool {
 	rest, ok := strings.CutPrefix(name, prefix)

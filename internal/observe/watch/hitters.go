@@ -138,6 +138,7 @@ type Hitters struct {
 	Clients   []status.Client   `json:"clients"`
 	Distinct  map[string][]byte `json:"distinct"` // by rule: an HLL sketch of Apache DataSketches
 	Estimated bool              `json:"estimated"`
+	Truncated bool              `json:"truncated,omitempty"` // Clients has only the top ones
 	// ShadowDistinct is Distinct for dry runs.
 	ShadowDistinct map[string][]byte `json:"shadow_distinct,omitempty"`
 }

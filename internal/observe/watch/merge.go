@@ -45,16 +45,40 @@ func (s *Survey) Status() status.Cluster {
 		}
 		c.Traffic = addTraffic(c.Traffic, r.Traffic)
 		c.Estimated = c.Estimated || r.Refused.Estimated || r.Near.Estimated
+		c.RefusedTruncated = c.RefusedTruncated || r.Refused.Truncated
+		c.NearTruncated = c.NearTruncated || r.Near.Truncated
 		refused, near = append(refused, r.Refused.Clients...), append(near, r.Near.Clients...)
 		c.Departures = append(c.Departures, r.Departures...)
 	}
-	c.Refused, c.Near = rank(refused, near)
+	refused, near = rank(refused, near)
+	c.Refused, _ = topOf(refused)
+	c.Near, _ = topOf(near)
+	c.RefusedTruncated = c.RefusedTruncated || len(c.Refused) < len(refused)
+	c.NearTruncated = c.NearTruncated || len(c.Near) < len(near)
 	c.Rules, c.Departures = s.rules(), mergeDepartures(c.Departures)
 	items := s.history()
 	c.History, c.Resets = history.Show(items)
 	c.Region = mergeRegion(c.Nodes)
 	c.Problems = s.problems(&c)
 	return c
+}
+
+// Recent returns all denials and changes in the answers.
+func (s *Survey) Recent() (recent status.Recent) {
+	var denials []status.Client
+	for _, a := range s.Answers {
+		if a.Report == nil {
+			recent.DenialsIncomplete = true
+			continue
+		}
+		denials = append(denials, a.Report.Refused.Clients...)
+		recent.DenialsIncomplete = recent.DenialsIncomplete || a.Report.Refused.Estimated
+	}
+	recent.Denials, _ = rank(denials, nil)
+	changes, resets := history.Show(s.history())
+	recent.Changes = slices.Concat(changes, resets)
+	slices.SortStableFunc(recent.Changes, func(a, b status.Change) int { return b.Time.Compare(a.Time) })
+	return recent
 }
 
 func (a *Answer) node() status.Node {
@@ -129,10 +153,22 @@ func rank(refused, near []status.Client) (_, _ []status.Client) {
 	for k := range over {
 		delete(under, k)
 	}
-	return first(over, mostListed, mostOften), first(under, mostListed, leastLeft)
+	return slices.SortedFunc(maps.Values(over), mostOften), slices.SortedFunc(maps.Values(under), leastLeft)
 }
 
-// enforcedFirst keeps the rows of dry runs from pushing the others off a list.
+// topOf cuts a result of rank. Dry runs have their own room, so neither kind of row pushes the other off the list.
+func topOf(ranked []status.Client) (top []status.Client, truncated bool) {
+	rows := map[bool]int{} // by Shadow
+	for _, c := range ranked {
+		rows[c.Shadow]++
+		if rows[c.Shadow] <= mostListed {
+			top = append(top, c)
+		}
+	}
+	return top, len(top) < len(ranked)
+}
+
+// enforcedFirst puts the rows of dry runs last.
 func enforcedFirst(a, b status.Client) int {
 	switch {
 	case a.Shadow == b.Shadow:

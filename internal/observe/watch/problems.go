@@ -239,19 +239,22 @@ func (f *findings) ofRules() {
 		case r.RefusedClients >= many && r.Denied*5 > all:
 			severity, advice := f.judgeDenials(r.Rule)
 			if shown[severity]++; shown[severity] <= mostNamed {
-				f.add(severity, fmt.Sprintf("%s is denying %d clients (%d%% of its checks)", r.Rule, r.RefusedClients, r.Denied*100/all), advice)
+				f.add(severity, fmt.Sprintf("%s is denying %d clients (%d%% of its checks)", ruleInWords(r.Rule), r.RefusedClients, r.Denied*100/all), advice)
 			}
 		case r.NearClients >= many && near < mostNamed:
 			near++
-			f.add(status.Notice, fmt.Sprintf("%d clients are near the limit of %s", r.NearClients, r.Rule), "Each client has less than 20% left.")
+			f.add(status.Notice, fmt.Sprintf("%d clients are near the limit of %s", r.NearClients, ruleInWords(r.Rule)), "Each client has less than 20% left.")
 		}
 	}
 	isLimited := func(c status.Client) bool { return !c.Shadow && c.Rule != blockedRule }
 	if i := slices.IndexFunc(f.Refused, isLimited); i >= 0 && f.Refused[i].Count >= flood {
 		c := &f.Refused[i]
 		f.add(status.Notice, fmt.Sprintf("%.80q was denied %d times in the last minute", c.Client, c.Count),
-			fmt.Sprintf("The rule %s is limiting this client. The denials began %s.", c.Rule, f.ago(c.Since)))
+			fmt.Sprintf("The rule %s is limiting this client. The denials began %s.", ruleInWords(c.Rule), f.ago(c.Since)))
 	}
 }
+
+// ruleInWords names a rule in a sentence. A client's own rule has no tier before its slash.
+func ruleInWords(rule string) string { return strings.TrimPrefix(status.RuleName(rule), "/") }
 
 func listed(ids []string) string { return phrase.List(ids, mostNamed) }

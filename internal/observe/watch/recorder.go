@@ -15,7 +15,7 @@ import (
 
 const (
 	trafficSteps = int(10 * time.Minute / status.Step)
-	mostListed   = 100 // clients and departures, in a report and in a status
+	mostListed   = 100 // departures, clients and the clients of dry runs, in a report and in a status
 	mostLogged   = 3   // refusals in a step
 )
 
@@ -189,8 +189,10 @@ type Report struct {
 // Report is what was recorded. The caller adds Health, History, Listing and RulesVersion.
 func (r *Recorder) Report() *Report {
 	report := &Report{Refused: r.refused.report(), Near: r.near.report(), Numbers: r.numbers.report()}
-	report.Refused.Estimated = report.Refused.Estimated || len(report.Refused.Clients) > mostListed
-	report.Refused.Clients, report.Near.Clients = rank(report.Refused.Clients, report.Near.Clients)
+	refused, near := rank(report.Refused.Clients, report.Near.Clients)
+	report.Refused.Clients, report.Refused.Truncated = topOf(refused)
+	report.Near.Clients, report.Near.Truncated = topOf(near)
+	report.Refused.Estimated = report.Refused.Estimated || report.Refused.Truncated
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report.Traffic, report.Departures = slices.Clone(r.traffic), slices.Clone(r.departures)
@@ -204,6 +206,9 @@ func (r *Recorder) Report() *Report {
 	}
 	return report
 }
+
+// AllDenied is like the field Refused of a [Report], but has every client that the recorder remembers.
+func (r *Recorder) AllDenied() Hitters { return r.refused.report() }
 
 // push appends an item, and keeps the latest ones.
 func push[T any](all []T, item T, most int) []T {
