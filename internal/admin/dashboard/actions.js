@@ -1,7 +1,7 @@
 // The changes that support staff can make. The node decides what each one would do, in a dry run.
-/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseForEveryone, RaiseTarget, Reset} from "./types.js" */
-import {ask} from "./api.js";
-import {ifUnchanged, pathOf} from "./entries.js";
+/** @import {Action, Ban, Customer, Field, Limit, Override, Preview, Raise, RaiseForEveryone, RaiseTarget, Reset, Subject} from "./types.js" */
+import {ask, change} from "./api.js";
+import {entryHeaders, ifUnchanged} from "./entries.js";
 import {exact, ruleName, zone} from "./format.js";
 
 /**
@@ -28,15 +28,22 @@ export function labelOf(limit) {
 export const onlyCounts = limit => limit.limit >= Number.MAX_SAFE_INTEGER;
 
 /**
+ * Returns a text such as "the key alice", for the customer or for its account or address.
+ * @param {Customer} customer
+ * @param {Required<Subject>} subject
+ */
+const whom = (customer, {kind, name}) => `the ${kind} ${name === customer.subject.name ? customer.shown_as : name}`;
+
+/**
  * Resets one limit of a customer, or all of them.
+ * @param {Customer} customer
  * @param {Reset} request
  * @param {Limit} [limit]
  * @returns {Action}
  */
-export function reset(request, limit) {
-  const {subject} = request;
+export function reset(customer, request, limit) {
   return {
-    title: `Reset ${limit ? labelOf(limit) : "all quotas"} of the ${subject.kind} ${subject.name}`,
+    title: `Reset ${limit ? labelOf(limit) : "all quotas"} of ${whom(customer, request.subject)}`,
     confirm: "Reset",
     done: limit ? "The quota was reset." : "The quotas were reset.",
     async preview() {
@@ -45,7 +52,7 @@ export function reset(request, limit) {
       if (cleared.length === 0) return {effects: ["There is nothing to reset."], warnings: notes, possible: false};
       return {effects: cleared.map(describeReset), warnings: notes};
     },
-    apply: () => ask("POST", "v1/lookup/reset", request),
+    apply: () => change("POST", "v1/lookup/reset", request),
   };
 }
 
@@ -101,17 +108,39 @@ function termFields(earlier) {
 }
 
 /**
- * Returns a function that sends the values of a dialog to a collection, such as "raises" or "dry-run/raises".
+ * Returns the functions that try and store a raise with the values of a dialog.
  * @param {string} entry
  * @param {Raise | undefined} earlier
- * @returns {(collection: string, values: Record<string, string>) => Promise<unknown>}
+ * @returns {Pick<Action, "preview" | "apply">}
  */
-const raiseWriter = (entry, earlier) => (collection, values) => ask("PUT", pathOf(collection, entry), {
-  limit: Number(values.limit),
-  burst: values.burst ? Number(values.burst) : undefined,
-  until: timeOf(values.until),
-  reason: values.reason || undefined,
-}, ifUnchanged(earlier));
+function raiseWriter(entry, earlier) {
+  const headers = entryHeaders(entry, earlier);
+  /** @param {Record<string, string>} values */
+  const bodyOf = values => ({
+    limit: Number(values.limit),
+    burst: values.burst ? Number(values.burst) : undefined,
+    until: timeOf(values.until),
+    reason: values.reason || undefined,
+  });
+  return {
+    preview: values => /** @type {Promise<Preview>} */ (ask("PUT", "v1/dry-run/raises/", bodyOf(values), headers)),
+    apply: values => change("PUT", "v1/raises/", bodyOf(values), headers),
+  };
+}
+
+/**
+ * Reports whether the values of a dialog raise a limit or its burst, and lower neither.
+ * @param {Record<string, string>} values
+ * @param {number} limit
+ * @param {number} burst
+ */
+function isHigher(values, limit, burst) {
+  const gains = [Number(values.limit) - limit, Number(values.burst || values.limit) - burst];
+  return Math.min(...gains) >= 0 && Math.max(...gains) > 0;
+}
+
+/** @type {Preview} */
+const notHigher = {effects: ["A raise must be higher than the current limit."], warnings: [], possible: false};
 
 /**
  * @param {Customer} customer
@@ -125,23 +154,22 @@ export function raise(customer, limit, {subject, entry}) {
   const amounts = limit.rate // for a token bucket with its own burst, limit.limit is the burst
     ? [amountField("limit", limit.rate), amountField("burst", limit.limit, used)]
     : [amountField("limit", limit.limit, used)];
-  const put = raiseWriter(entry, earlier);
+  const writer = raiseWriter(entry, earlier);
   return {
-    title: `Raise ${limit.name} for the ${subject.kind} ${subject.name}`,
+    title: `Raise ${limit.name} for ${whom(customer, subject)}`,
     confirm: "Raise limit",
     done: "The raise was stored.",
     fields: [...amounts, ...termFields(earlier)],
     async preview(values) {
-      const {effects, warnings} = /** @type {Preview} */ (await put("dry-run/raises", values));
+      const {effects, warnings} = await writer.preview(values);
       const capacity = Number(values.burst || values.limit);
-      const isHigher = Number(values.limit) > (limit.rate ?? limit.limit) || capacity > limit.limit;
-      if (!isHigher && !earlier) return {effects: ["A raise must be higher than the current limit."], warnings: [], possible: false};
+      if (!earlier && !isHigher(values, limit.rate ?? limit.limit, limit.limit)) return notHigher;
       if (valuesOf(limit).length > 0) effects.push(`This applies to all of the ${subject.kind}'s counters of ${limit.name}, not only to ${labelOf(limit)}.`);
       if (capacity <= used) warnings.push(`The usage is already ${exact(used)}, so requests will be denied.`);
       if (limit.state === "blocked") warnings.push("A raise does not end the block. To end it, reset the limit.");
       return {effects, warnings};
     },
-    apply: values => put("raises", values),
+    apply: writer.apply,
   };
 }
 
@@ -156,15 +184,15 @@ export function raiseForEveryone(rule, own, raises) {
   const amounts = [amountField("limit", Math.max(own.limit, earlier?.limit ?? 0))];
   const burst = Math.max(own.burst ?? 0, earlier?.burst ?? 0);
   if (burst > 0) amounts.push(amountField("burst", burst));
-  const put = raiseWriter(own.entry, earlier);
+  const writer = raiseWriter(own.entry, earlier);
   return {
     title: `Raise ${ruleName(rule)} for everyone`,
     needsFullToken: true,
     confirm: "Raise limit",
     done: "The raise was stored.",
     fields: [...amounts, ...termFields(earlier)],
-    preview: values => /** @type {Promise<Preview>} */ (put("dry-run/raises", values)),
-    apply: values => put("raises", values),
+    preview: async values => isHigher(values, own.limit, own.burst ?? own.limit) ? writer.preview(values) : notHigher,
+    apply: writer.apply,
   };
 }
 
@@ -173,15 +201,14 @@ export function raiseForEveryone(rule, own, raises) {
  * @returns {Action}
  */
 export function endRaise(active) {
-  /** @param {string} collection */
-  const remove = collection => ask("DELETE", pathOf(collection, active.entry), undefined, ifUnchanged(active));
+  const headers = entryHeaders(active.entry, active);
   return {
-    title: `End the raise of ${active.rule} for ${active.client ?? active.account ?? active.ip ?? "everyone"}`,
+    title: `End the raise of ${ruleName(active.rule)} for ${active.client ?? active.account ?? active.ip ?? "everyone"}`,
     needsFullToken: active.everyone === true,
     confirm: "End raise",
     done: "The raise has ended.",
-    preview: () => /** @type {Promise<Preview>} */ (remove("dry-run/raises")),
-    apply: () => remove("raises"),
+    preview: () => /** @type {Promise<Preview>} */ (ask("DELETE", "v1/dry-run/raises/", undefined, headers)),
+    apply: () => change("DELETE", "v1/raises/", undefined, headers),
   };
 }
 
@@ -192,23 +219,23 @@ export function endRaise(active) {
 export function endOverride(override) {
   const {of, rule} = override;
   const collection = of.kind === "account" ? "accounts" : "clients";
-  /** @param {string} where */
-  const patch = where => ask("PATCH", pathOf(where, of.name ?? ""), {overrides: {[rule]: {temporary: null}}}, ifUnchanged(override));
+  const patch = {overrides: {[rule]: {temporary: null}}};
+  const headers = entryHeaders(of.name ?? "", override);
   return {
     title: `End the override of ${rule} for the ${of.kind} ${of.name ?? ""}`,
     confirm: "End override",
     done: "The override has ended.",
     async preview() {
-      const preview = /** @type {Preview} */ (await patch(`dry-run/${collection}`));
+      const preview = /** @type {Preview} */ (await ask("PATCH", `v1/dry-run/${collection}/`, patch, headers));
       if (preview.effects.length === 0) preview.effects.push(`The usual limit of ${rule} will apply again.`);
       return preview;
     },
-    apply: () => patch(collection),
+    apply: () => change("PATCH", `v1/${collection}/`, patch, headers),
   };
 }
 
-/** @param {{action: "block" | "unblock", entry: string, until?: string}} change */
-const previewBan = change => /** @type {Promise<Preview>} */ (ask("POST", "v1/preview/blocked", change));
+/** @param {{action: "block" | "unblock", entry: string, until?: string}} request */
+const previewBan = request => /** @type {Promise<Preview>} */ (ask("POST", "v1/preview/blocked", request));
 
 /**
  * Returns the ban that a new ban of the customer would replace.
@@ -226,13 +253,13 @@ export function ban(customer) {
   const earlier = ownBan(customer);
   const until = earlier?.until ? inputValueOf(new Date(earlier.until)) : "";
   return {
-    title: `${earlier ? "Change the ban of" : "Ban"} the ${subject.kind} ${subject.name}`,
+    title: `${earlier ? "Change the ban of" : "Ban"} ${whom(customer, subject)}`,
     confirm: earlier ? "Change ban" : "Ban",
     done: earlier ? "The ban was changed." : `The ${subject.kind} was banned.`,
     dangerous: true,
     fields: [reasonField(earlier?.reason), {name: "until", label: `Until (${zone}, optional)`, type: "datetime-local", value: until}],
     preview: values => previewBan({action: "block", entry, until: timeOf(values.until)}),
-    apply: values => ask("PUT", pathOf("blocked", entry), {reason: values.reason || undefined, until: timeOf(values.until)}, ifUnchanged(earlier)),
+    apply: values => change("PUT", "v1/blocked/", {reason: values.reason || undefined, until: timeOf(values.until)}, entryHeaders(entry, earlier)),
   };
 }
 
@@ -248,9 +275,9 @@ export function unban(active) {
     async preview() {
       const preview = await previewBan({action: "unblock", entry: active.entry});
       // The user may lack the role.
-      if (preview.possible) await ask("DELETE", pathOf("dry-run/blocked", active.entry), undefined, ifUnchanged(active));
+      if (preview.possible) await ask("DELETE", "v1/dry-run/blocked/", undefined, entryHeaders(active.entry, active));
       return preview;
     },
-    apply: () => ask("POST", "v1/unban", {entry: active.entry}, ifUnchanged(active)),
+    apply: () => change("POST", "v1/unban", {entry: active.entry}, ifUnchanged(active)),
   };
 }

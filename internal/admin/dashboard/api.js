@@ -89,17 +89,32 @@ function errorOf(status, body) {
  * @param {string} path is relative, because a proxy may serve the page under a prefix.
  * @param {object} [body]
  * @param {Record<string, string>} [extraHeaders]
- * @returns {Promise<unknown>}
  */
-export async function ask(method, path, body, extraHeaders) {
+async function exchange(method, path, body, extraHeaders) {
   const headers = new Headers(extraHeaders);
   const token = session();
   if (token && !headers.has(tokenHeader)) headers.set(tokenHeader, token);
   if (body) headers.set("Content-Type", "application/json");
   const {response, text} = await send(path, {method, headers, body: body && JSON.stringify(body)});
   const answer = parsed(text);
-  if (response.ok && (answer !== undefined || text === "")) return answer;
+  if (response.ok && (answer !== undefined || text === "")) return {answer, headers: response.headers};
   throw errorOf(response.status, answer);
+}
+
+/** @param {Parameters<typeof exchange>} request */
+export const ask = async (...request) => (await exchange(...request)).answer;
+
+/**
+ * Makes a change, and returns the warnings about its result. They are those that the ringlimit command prints.
+ * @param {Parameters<typeof exchange>} request
+ */
+export async function change(...request) {
+  const {answer, headers} = await exchange(...request);
+  const warnings = /** @type {{notes?: string[]} | undefined} */ (answer)?.notes ?? [];
+  const unreached = headers.get("Ringlimit-Unreached-Nodes");
+  if (headers.has("Ringlimit-Unconfirmed")) warnings.push("No other node has stored the change; it may be lost if this node fails.");
+  if (unreached) warnings.push(`${decodeURIComponent(unreached)} did not confirm the change, and may still use the old rules.`);
+  return warnings;
 }
 
 /** Returns who the node takes the user for. If the support session has ended, the user can still read. */

@@ -53,6 +53,6 @@ class Node:
 def running_node(program: str, folder: pathlib.Path, files: dict[str, str], *flags: str) -> Iterator[Node]:
     """Starts a node. files has the content of each file that a flag names, by the name of the flag."""
     folder.mkdir()
-    with NodeProcess(program, folder, "node", ["--deadline=5s", *flags], files=files) as process:
+    with NodeProcess(program, folder, folder.name, ["--deadline=5s", *flags], files=files) as process:
         process.wait_until_serving()
         yield Node(process)

@@ -1,6 +1,7 @@
 """Starts Chromium, and operates the dashboard as a user does."""
 
 import contextlib
+import os
 import shutil
 import sys
 from collections.abc import Iterator
@@ -34,6 +35,12 @@ def find(page: Page, text: str) -> Locator:
 def refresh(page: Page) -> None:
     """Makes the page ask for the status now, as it does when the user returns to its tab."""
     page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+
+
+def screenshot(page: Page, name: str) -> None:
+    """Saves a picture of the page if the variable SCREENSHOTS names a directory."""
+    if folder := os.environ.get("SCREENSHOTS"):
+        page.screenshot(path=f"{folder}/{name}.png", full_page=True)
 
 
 def go_home(page: Page) -> None:

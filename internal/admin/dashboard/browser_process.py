@@ -4,6 +4,7 @@ import contextlib
 import os
 import pathlib
 import random
+import shutil
 import socket
 import subprocess
 import time
@@ -59,6 +60,10 @@ def running(command: list[str], folder: pathlib.Path, addresses: list[str], **va
             raise
         finally:
             process.kill()
+
+
+def nginx_command(folder: pathlib.Path, config: str) -> list[str]:
+    return [shutil.which("nginx") or "/usr/sbin/nginx", "-p", str(folder), "-c", config, "-e", "stderr"]
 
 
 def copy_with(source: pathlib.Path, folder: pathlib.Path, replacements: dict[str, str]) -> None:

@@ -3,13 +3,12 @@
 import contextlib
 import dataclasses
 import pathlib
-import shutil
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
 
 from browser_node import DIRECT, NodeProcess, running_node, send
-from browser_process import copy_with, free_address, port_of, running, wait_until
+from browser_process import copy_with, free_address, nginx_command, port_of, running, wait_until
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[3]
 TESTDATA = pathlib.Path(__file__).resolve().parent / "testdata"
@@ -143,13 +142,13 @@ def production_guide(programs: Programs, folder: pathlib.Path) -> Iterator[Setup
         }
         copy_with(TESTDATA / "nginx.conf", folder, addresses)
         (folder / "staff").write_text("staff:{PLAIN}sesame\n")
-        nginx = shutil.which("nginx") or "/usr/sbin/nginx"
-        with running([nginx, "-p", str(folder), "-c", "nginx.conf", "-e", "stderr"], folder, [gateway, dashboard]):
+        with running(nginx_command(folder, "nginx.conf"), folder, [gateway, dashboard]):
             customers = [
                 Customer("sk_live_paying//1", "sk_live_paying//1", "monthly", tier="paid"),
                 Customer("sk_live_member", "globex", "pooled", tier="team"),
             ]
             yield Setup(f"http://{gateway}/", f"http://{dashboard}/ringlimit/", customers, SUPPORT_TOKEN, "sesame")
+            assert "sk_live" not in (folder / "access.log").read_text()
 
 
 @contextlib.contextmanager

@@ -22,7 +22,7 @@ import limits_test
 import refresh_test
 import scroll_test
 from browser_node import FULL, READ, SUPPORT, TOKENS, Node, running_node, send
-from browser_page import chromium, confirm, find, row, start
+from browser_page import chromium, confirm, find, row, screenshot, start
 from playwright.sync_api import Browser, Page, expect
 
 # A text that would do harm if the page took it for markup, or for a part of a URL.
@@ -52,15 +52,12 @@ clients:
 
 @contextlib.contextmanager
 def dashboard(browser: Browser, node: Node, token: str = "") -> Iterator[Page]:
-    """Opens the dashboard, and signs in if there is a token. No key may be sent in a URL that only reads."""
+    """Opens the dashboard, and signs in if there is a token. No key may be sent in a URL."""
     urls: list[str] = []
     errors: list[Exception] = []
     with browser.new_context(locale="en-US", timezone_id="Asia/Tokyo") as context:
         page = context.new_page()
-        page.on(
-            "request",
-            lambda request: urls.append(request.url.split("#")[0]) if request.method in ("GET", "POST") else None,
-        )
+        page.on("request", lambda request: urls.append(request.url.split("#")[0]))
         page.on("pageerror", lambda error: errors.append(error))
         if token:
             page.goto(node.admin.replace("127.0.0.1", "dashboard.test"))  # under this name, the node asks for a token
@@ -139,8 +136,7 @@ def test_an_operator_raises_a_limit_in_code_for_everyone(page: Page, node: Node)
     assert [node.allows("ann", limit=limit) for _ in range(3)] == [True, True, False]
     expect(row(page, "#all-raises", "shop:ip")).to_contain_text("to 3 for everyone")
     expect(page.locator("#history")).to_contain_text("for everyone to 3")
-    if folder := os.environ.get("SCREENSHOTS"):
-        page.screenshot(path=f"{folder}/raised-for-everyone.png", full_page=True)
+    screenshot(page, "raised-for-everyone")
 
     dialog = start(row(page, "#rules", "shop:ip"), "Raise for everyone")
     expect(dialog.locator(".outcome")).to_contain_text("This replaces the raise to 3")

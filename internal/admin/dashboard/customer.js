@@ -1,10 +1,10 @@
 // Shows one customer: a key, an account, an address, an attribute or one of Envoy's descriptors.
 // The node decides whether and why it is denied.
-/** @import {Change, Content, Customer, Limit, Offer, Subject} from "./types.js" */
+/** @import {Content, Customer, Limit, Offer} from "./types.js" */
 import * as actions from "./actions.js";
 import {bar} from "./charts.js";
 import {html, table} from "./elements.js";
-import {age, exact, plural, ruleName, timeOfDay, when, withLocalTimes} from "./format.js";
+import {age, bansRule, exact, inWords, plural, ruleName, timeOfDay, when} from "./format.js";
 import {changeText} from "./history.js";
 import {link} from "./links.js";
 import {banColumns, endColumn, raiseColumns} from "./lists.js";
@@ -28,7 +28,7 @@ const states = {
 
 /** @param {Customer} c */
 function stateOf(c) {
-  const reasons = c.reasons?.map(reason => withLocalTimes(reason.text)) ?? [];
+  const reasons = c.reasons?.map(reason => inWords(reason.text)) ?? [];
   const wasDenied = c.denials?.some(denial => !denial.shadow); // a lookup cannot see every cause, such as a large cost
   if (c.state_text) reasons.push(c.state_text);
   if (c.state === "unknown" && wasDenied) reasons.push("Some requests were denied in the last minute.");
@@ -50,12 +50,12 @@ function summary(c, offer, refresh) {
   return Object.assign(html(`div.banner.wide.${tone}`,
     html("div",
       html("small.kind", c.subject.kind),
-      html("div.name", html("h1", c.subject.name), html("span.badge", label)),
+      html("div.name", html("h1", c.shown_as), html("span.badge", label)),
       reasons.map(text => html("p", text)),
       c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link(other), "."))),
     html("div.buttons",
       refresh,
-      c.can_reset && offer("Reset all…", actions.reset({subject: c.subject})),
+      c.can_reset && offer("Reset all…", actions.reset(c, {subject: c.subject})),
       c.can_ban && offer(actions.ownBan(c) ? "Change ban…" : "Ban…", actions.ban(c)))), {id: "summary"});
 }
 
@@ -104,7 +104,7 @@ function usage(c, offer) {
   /** @param {Limit} limit */
   const buttons = limit => html("div.buttons",
     limit.can_raise && limit.raise && offer("Raise…", actions.raise(c, limit, limit.raise)),
-    limit.can_reset && limit.reset && offer("Reset…", actions.reset(limit.reset, limit)));
+    limit.can_reset && limit.reset && offer("Reset…", actions.reset(c, limit.reset, limit)));
   const omitted = c.omitted.filter(rule => !c.limits.some(limit => limit.name === rule.name)).map(rule => `${rule.name} (counted per ${rule.needs})`);
   const element = section("usage", ["Usage ", html("small", `as of ${timeOfDay(c.time)}`)],
     c.limits.length === 0 ? note("No limit to show.") : table(c.limits, limit => [limit.rule, limit.by, limit.shadow], [
@@ -124,7 +124,6 @@ function plan(c) {
   const facts = [
     ["Tier", c.plan_unknown ? "unknown, because requests name their own tier and the usage fits several" : c.tier && html("b", c.tier)],
     ["Billing day", c.subject.kind === "account" ? c.account_billing_day : c.billing_day],
-    ["Counted as", c.hash && c.hash !== c.subject.name && html("code", c.hash)],
     ["Account", ownAccount && [link({kind: "account", name: ownAccount}), c.account_tier && `, in the tier ${c.account_tier}`]],
     ["Account's billing day", ownAccount && c.account_billing_day],
     ["Keys", keys.length > 0 && html("div.keys", keys.map(key => link(key, key.name ?? "(hidden)")), unlisted > 0 && `and ${exact(unlisted)} more`)],
@@ -156,33 +155,27 @@ const bans = (c, offer) => section("bans", "Bans", c.blocks.length === 0 ? note(
   c.ban_refusal && note(c.ban_refusal));
 
 /** @param {Customer} c */
-const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], !c.denials?.length ? note("No denials.") : table(c.denials, d => [d.client, d.rule, d.shadow], [
+const denials = c => section("denials", ["Recent denials ", html("small", "last minute")], c.denials && table(c.denials, d => [d.client, d.rule, d.shadow], [
   ["Rule", "text", d => [
-    html("span", html("b", ruleName(d.rule)), d.shadow && " (shadow mode, not enforced)", d.reason && ` (${d.reason.replace("_", " ")})`),
+    html("span", html("b", ruleName(d.rule)), d.shadow && " (shadow mode, not enforced)", d.reason && d.rule !== bansRule && ` (${d.reason.replace("_", " ")})`),
     html("small", link(d.subject, d.client))]],
   ["Denied", "number", d => [plural(d.count, "time"), d.shadow && html("small", "would be denied")]],
-  ["Last", "number", d => `${age(d.last, c.time)}\u00a0ago`]]));
+  ["Last", "number", d => `${age(d.last, c.time)}\u00a0ago`]]),
+  c.denials_incomplete ? note("Some denials may be missing, because a node did not answer or has denied too many clients to remember all.") : !c.denials && note("No denials."));
 
-/**
- * @param {Customer} c
- * @param {Change[]} history
- */
-function changes(c, history) {
-  /** @param {Subject} s */
-  const isCustomer = s => s.kind === "account" ? s.name === c.account : c.subject.kind !== "account" && [c.subject.name, c.hash, c.hidden_name].includes(s.name);
-  const own = history.filter(change => change.subjects?.some(isCustomer));
-  if (own.length === 0) return undefined;
-  const element = section("changes", "Recent changes", table(own, change => change.time, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));
+/** @param {Customer} c */
+function changes(c) {
+  if (!c.changes) return undefined;
+  const element = section("changes", "Recent changes", table(c.changes, change => change.time, [["Change", "text", changeText], ["When", "number", change => when(change.time)]]));
   element.classList.add("wide");
   return element;
 }
 
 /**
  * @param {Customer} c
- * @param {Change[]} history
  * @param {Offer} offer
  * @param {HTMLElement} refresh is the button that looks the customer up again.
  * @returns {Content}
  */
-export const customerView = (c, history, offer, refresh) =>
-  [summary(c, offer, refresh), usage(c, offer), plan(c), denials(c), raises(c, offer), bans(c, offer), overrides(c, offer), changes(c, history)];
+export const customerView = (c, offer, refresh) =>
+  [summary(c, offer, refresh), usage(c, offer), plan(c), denials(c), raises(c, offer), bans(c, offer), overrides(c, offer), changes(c)];

@@ -1,34 +1,28 @@
-// Shows the customer of the URL. A lookup may read all counters of the cluster, so it is repeated only after a
-// change on this page, or when the user asks.
-/** @import {Action, Change, Customer, Subject, User} from "./types.js" */
+// Shows the customer of the URL, and keeps that view up to date.
+/** @import {Action, Customer, Subject, User} from "./types.js" */
 import {ask, mayTake, messageOf} from "./api.js";
 import {customerView} from "./customer.js";
 import {openDialog} from "./dialog.js";
 import {alertOf, button, html} from "./elements.js";
 import {asSentence} from "./format.js";
 import {fragmentOf, subjectOf} from "./links.js";
+import {learnNames} from "./names.js";
 import {show} from "./render.js";
 
-/** @param {object} request */
-const lookUp = request => /** @type {Promise<Customer>} */ (ask("POST", "v1/lookup", request));
+// A lookup scans all counters of the cluster. So the page waits this many times as long as a lookup took before it repeats it.
+const restFactor = 10;
 
 export class CustomerPage {
   /** @type {Customer | undefined} */
   #customer;
   #error = "";
   #lookups = 0; // a late answer must not replace a newer one
-  /** @type {Change[]} */
-  #history = [];
+  #pending = 0; // lookups without an answer yet
+  #nextLookup = 0; // the earliest time for an automatic lookup
   /** @type {User} */
   #user = {role: "read", signed_in: false};
   /** @type {Map<string, Subject>} */
-  #searched = new Map(); // by fragment; with names: both, a reset needs the key that the URL hides
-  #onChange;
-
-  /** @param {() => void} onChange is called when the history has something new to show. */
-  constructor(onChange) {
-    this.#onChange = onChange;
-  }
+  #searched = new Map(); // by fragment; the key that a URL hides finds more than its hidden name
 
   /** Shows the customer of the URL, after the URL has changed. */
   async open() {
@@ -39,16 +33,18 @@ export class CustomerPage {
   }
 
   /**
-   * Goes to the customer that the node finds for a text. The URL of a secret key has only its hash.
+   * Goes to the customer that the node finds for a text. The URL has the hidden name of a key that is secret, or that
+   * has a hidden entry.
    * @param {string} text
    */
   async search(text) {
     const lookup = ++this.#lookups;
-    const found = await lookUp({search: text});
+    const found = await this.#lookUp({search: text});
     if (lookup !== this.#lookups) return;
-    const hiddenKey = found.subject.kind === "key" ? found.hidden_name : undefined;
-    const fragment = fragmentOf({kind: found.subject.kind, name: found.hash ?? hiddenKey ?? found.subject.name});
-    this.#searched.set(fragment, found.subject);
+    learnNames(found);
+    const {subject, shown_as: shown, aliases = []} = found;
+    for (const name of [shown, ...aliases]) this.#searched.set(fragmentOf({...subject, name}), subject);
+    const fragment = fragmentOf({...subject, name: aliases.find(alias => alias === found.entry) ?? shown});
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;
     this.#error = "";
@@ -56,14 +52,27 @@ export class CustomerPage {
   }
 
   /**
+   * Looks the customer up again, unless that is too early.
    * @param {User} user
-   * @param {Change[]} changes
    */
-  update(user, changes) {
+  update(user) {
     this.#user = user;
-    this.#history = changes;
     this.#render();
-    if (this.#lookups === 0) void this.#load(); // the page was opened with a customer's URL
+    if (this.#pending === 0 && performance.now() >= this.#nextLookup) void this.#load();
+  }
+
+  /** @param {object} request */
+  async #lookUp(request) {
+    const began = performance.now();
+    this.#pending++;
+    try {
+      const found = /** @type {Customer} */ (await ask("POST", "v1/lookup", request));
+      const now = performance.now();
+      this.#nextLookup = now + restFactor * (now - began);
+      return found;
+    } finally {
+      this.#pending--;
+    }
   }
 
   async #load() {
@@ -71,8 +80,10 @@ export class CustomerPage {
     const subject = this.#searched.get(location.hash) ?? subjectOf(location.hash);
     if (!subject) return;
     try {
-      const customer = await lookUp({subject});
+      const customer = await this.#lookUp({subject});
       if (lookup !== this.#lookups) return;
+      customer.shown_as = this.#customer?.shown_as ?? customer.shown_as; // the counters that decide it come and go
+      learnNames(customer);
       this.#customer = customer;
       this.#error = "";
     } catch (error) {
@@ -82,17 +93,9 @@ export class CustomerPage {
     this.#render();
   }
 
-  /** @param {Action} action */
-  #start(action) {
-    openDialog(action, () => {
-      this.#onChange();
-      void this.#load();
-    });
-  }
-
   #render() {
     /** @type {(label: string, action: Action) => HTMLElement | false} */
-    const offer = (label, action) => mayTake(this.#user, action) && button(label, () => this.#start(action));
+    const offer = (label, action) => mayTake(this.#user, action) && button(label, () => openDialog(action, () => void this.#load()));
     const refresh = button("Refresh", () => void this.#load());
     if (!this.#customer) {
       const state = this.#error ? alertOf(this.#error) : html("p.faint", "Looking up…");
@@ -101,7 +104,7 @@ export class CustomerPage {
     }
     show("customer",
       this.#error && alertOf(`${asSentence(this.#error)} The data below is out of date.`),
-      customerView(this.#customer, this.#history, offer, refresh),
+      customerView(this.#customer, offer, refresh),
       this.#user.role === "read" && html("p.faint.wide", "You can only read. To reset, raise or ban, sign in with a support token."));
   }
 }

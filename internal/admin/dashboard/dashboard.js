@@ -4,15 +4,16 @@ import {loadEntries} from "./allentries.js";
 import {ask, currentUser, mayTake, messageOf, needsToken, signIn, signOut} from "./api.js";
 import {CustomerPage} from "./customerpage.js";
 import {openDialog} from "./dialog.js";
-import {alertOf, button, byId, html} from "./elements.js";
+import {alertOf, button, byId} from "./elements.js";
 import {asSentence, timeOfDay} from "./format.js";
-import {changesOf} from "./history.js";
 import {subjectOf} from "./links.js";
+import {clearMessage, showMessage} from "./message.js";
+import {withShownNames} from "./names.js";
 import {showOverview, showVerdict} from "./overview.js";
 import {show} from "./render.js";
 import {showRules} from "./rules.js";
 
-const customerPage = new CustomerPage(() => void refresh());
+const customerPage = new CustomerPage();
 const tokenInput = /** @type {HTMLInputElement} */ (byId("token"));
 const searchInput = /** @type {HTMLInputElement} */ (byId("search-text"));
 
@@ -33,7 +34,7 @@ const offer = (label, action) => mayTake(user, action) && button(label, () => op
 function arrange() {
   const subject = subjectOf(location.hash);
   const hasCustomer = subject !== undefined;
-  if (subject) document.title = `${subject.name} · ringlimit`;
+  if (subject) document.title = `${withShownNames(subject.name)} · ringlimit`;
   byId("sign-in").hidden = !signingIn;
   byId("content").hidden = byId("search").hidden = byId("user").hidden = signingIn;
   byId("customer").hidden = !hasCustomer;
@@ -54,13 +55,13 @@ async function loadStatus() {
   user = await currentUser();
   const request = ++latestRequest;
   const answer = /** @type {Status} */ (await ask("GET", "v1/status"));
-  if (request < shownRequest) return;
+  if (request < shownRequest || paused) return;
   shownRequest = request;
   status = answer;
   showOverview(status, offer);
-  customerPage.update(user, changesOf(status));
+  customerPage.update(user);
   show("where", `${status.kind === "fixed" ? "fixed-size" : status.kind} cluster ${status.cluster}, reported by ${status.node} at ${timeOfDay(status.time)}`);
-  byId("overview").classList.remove("stale");
+  byId("content").className = "";
   if (!subjectOf(location.hash)) void showEntries();
 }
 
@@ -71,10 +72,18 @@ async function showEntries() {
 
 /** @param {unknown} error */
 function showFailure(error) {
-  byId("overview").classList.add("stale");
+  byId("content").className = "stale";
   showVerdict([{
     severity: "critical", text: `No status from ${status?.node ?? location.host}`,
     advice: `${asSentence(messageOf(error))} Other nodes may still be healthy, and each node serves this dashboard.${status ? " The data below is out of date." : ""}`,
+  }]);
+}
+
+function showPause() {
+  byId("content").className = "paused";
+  showVerdict([{
+    severity: "warning", text: "This page is paused, and out of date",
+    advice: `${status ? `Its last status is from ${timeOfDay(status.time)}. ` : ""}To see the current state, press Resume at the bottom.`,
   }]);
 }
 
@@ -82,7 +91,7 @@ async function refresh() {
   if (signingIn) return;
   try {
     if (paused) {
-      show("where", html("strong.warning.state", "paused"));
+      showPause();
     } else {
       await loadStatus();
     }
@@ -99,7 +108,7 @@ async function refresh() {
 }
 
 function navigate() {
-  show("message");
+  clearMessage();
   searchInput.value = "";
   arrange();
   byId("content").focus({preventScroll: true}); // the link that had the focus is gone
@@ -109,29 +118,30 @@ function navigate() {
 }
 
 /**
- * Handles the submission of a form, and shows an error in the element with the given id.
+ * Handles the submission of a form.
  * @param {string} form
- * @param {string} errorId
+ * @param {(alert: HTMLElement) => void} showError
  * @param {() => Promise<void>} submit
  */
-function onSubmit(form, errorId, submit) {
+function onSubmit(form, showError, submit) {
   byId(form).onsubmit = event => {
     event.preventDefault();
-    show(errorId);
     submit().catch((/** @type {unknown} */ error) => {
-      show(errorId, alertOf(needsToken(error) ? "This node does not accept that admin token." : messageOf(error)));
+      showError(alertOf(needsToken(error) ? "This node does not accept that admin token." : messageOf(error)));
     });
   };
 }
 
-onSubmit("sign-in", "sign-in-error", async () => {
+onSubmit("sign-in", alert => show("sign-in-error", alert), async () => {
+  show("sign-in-error");
   await signIn(tokenInput.value.trim());
   tokenInput.value = "";
   signingIn = false;
   setPaused(false);
   navigate();
 });
-onSubmit("search", "message", async () => {
+onSubmit("search", showMessage, async () => {
+  clearMessage();
   await customerPage.search(searchInput.value);
   searchInput.value = "";
   arrange();

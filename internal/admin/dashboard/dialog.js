@@ -2,9 +2,9 @@
 /** @import {Action, Field, Preview} from "./types.js" */
 import {isConflict, isUnanswered, messageOf} from "./api.js";
 import {alertOf, button, html} from "./elements.js";
-import {withLocalTimes} from "./format.js";
+import {inWords} from "./format.js";
+import {clearMessage, showMessage} from "./message.js";
 import {showModal} from "./modal.js";
-import {show} from "./render.js";
 
 const typingPause = 250; // milliseconds
 
@@ -17,8 +17,8 @@ function inputFor({label, ...properties}) {
 
 /** @param {Preview} preview */
 const describe = preview => html("ul.reasons",
-  preview.effects.map(text => html("li.notice", withLocalTimes(text))),
-  preview.warnings.map(text => html("li.warning", withLocalTimes(text))));
+  preview.effects.map(text => html("li.notice", inWords(text))),
+  preview.warnings.map(text => html("li.warning", inWords(text))));
 
 const conflict = "Your change was not made, because somebody else has changed this in the meantime. The page shows the current state.";
 
@@ -45,8 +45,9 @@ class ActionDialog {
     this.confirm.className = action.dangerous ? "primary critical" : "primary";
     this.confirm.autofocus = !action.fields;
     this.form.autocomplete = "off";
+    const title = html("h2", action.title);
     this.form.append(
-      html("h2", action.title),
+      title,
       html("div.fields", action.fields?.map(inputFor)),
       html("h3", "What will happen"),
       this.outcome,
@@ -62,7 +63,7 @@ class ActionDialog {
       this.isConfirmedEarly = this.state === "checking";
       if (this.state === "ready") void this.apply();
     };
-    this.dialog.ariaLabel = action.title;
+    this.dialog.ariaLabel = title.textContent;
     this.dialog.append(this.form);
     this.close = showModal(this.dialog);
   }
@@ -113,9 +114,9 @@ class ActionDialog {
   async apply() {
     this.enter("applying");
     try {
-      const answer = /** @type {{notes?: string[]} | undefined} */ (await this.action.apply(this.values()));
+      const warnings = await this.action.apply(this.values());
       await this.close();
-      this.report(html("p.good", [this.action.done, ...answer?.notes ?? []].join(" ")));
+      this.report(html(warnings.length > 0 ? "p.warning" : "p.good", [this.action.done, ...warnings].join(" ")));
     } catch (error) {
       const doubt = isUnanswered(error) ? " Your change may not have been made." : "";
       await this.fail(error, messageOf(error) + doubt);
@@ -147,9 +148,9 @@ class ActionDialog {
  * @param {() => void} onChange is called when the page may be out of date.
  */
 export function openDialog(action, onChange) {
-  show("message");
+  clearMessage();
   const view = new ActionDialog(action, message => {
-    show("message", message);
+    showMessage(message);
     onChange();
   });
   void view.preview("opening", 0);

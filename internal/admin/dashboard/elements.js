@@ -1,5 +1,6 @@
 // Builds elements. Text becomes text nodes, and never markup.
 /** @import {Column, Content} from "./types.js" */
+import {withShownNames} from "./names.js";
 
 /**
  * Flattens content, and drops the booleans and undefined values that conditions leave in it.
@@ -9,7 +10,7 @@
 export function nodesOf(content) {
   if (Array.isArray(content)) return content.flatMap(nodesOf);
   if (content === undefined || typeof content === "boolean") return [];
-  return [content instanceof Node ? content : new Text(String(content))];
+  return [content instanceof Node ? content : new Text(withShownNames(String(content)))];
 }
 
 /**

@@ -42,12 +42,14 @@ export const timeOfDay = time => new Date(time).toLocaleTimeString(undefined, {t
 /** The browser's time zone, such as "Asia/Tokyo". */
 export const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
+const inCode = "(caller)/";
+
 /**
- * Rewrites the times in one of the node's sentences, such as "until 2027-01-02T00:00:00Z".
+ * Rewrites one of the node's sentences for people: its times, such as "until 2027-01-02T00:00:00Z", and its limits in code.
  * @param {string} sentence
  */
-export const withLocalTimes = sentence =>
-  sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when);
+export const inWords = sentence =>
+  sentence.replace(/(?<=\b(?:until|at) )\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)/g, when).replaceAll(inCode, "");
 
 /**
  * Ends a text with a period, which the node's errors lack.
@@ -55,13 +57,18 @@ export const withLocalTimes = sentence =>
  */
 export const asSentence = text => text.endsWith(".") ? text : `${text}.`;
 
-const inCode = "(caller)/";
-
 /** @param {string} rule such as "free/hourly" or "(caller)/login" */
 export const isInCode = rule => rule.startsWith(inCode);
 
+/** The node counts the denials of banned clients under this name. */
+export const bansRule = "/blocked";
+
 /**
- * Returns a rule's name for people. A limit in code has no tier.
+ * Returns a rule's name for people. A limit in code and a client's own rule have no tier.
  * @param {string} rule
  */
-export const ruleName = rule => rule === `${inCode}*` ? "other limits" : isInCode(rule) ? rule.slice(inCode.length) : rule;
+export function ruleName(rule) {
+  if (rule === bansRule) return "bans";
+  if (rule === `${inCode}*`) return "other limits";
+  return isInCode(rule) ? rule.slice(inCode.length) : rule.replace(/^\//, "");
+}

@@ -3,7 +3,7 @@
 import datetime
 
 from browser_node import FULL, Node, send
-from browser_page import confirm, find, go_home, row, start
+from browser_page import confirm, find, go_home, row, screenshot, start
 from browser_process import wait_until
 from playwright.sync_api import Page, expect
 
@@ -39,7 +39,15 @@ def test_a_raise_for_everyone_starts_from_the_numbers_in_the_code(page: Page, no
     dialog = start(page.locator("#denying"), "Raise for everyone")
     expect(dialog.get_by_label("New limit (now 2)")).to_have_value("4")
     expect(dialog.get_by_label("New burst (now 5)")).to_have_value("10")
-    expect(dialog.locator(".reasons")).to_be_visible()
+    for limit, burst in [("1", "10"), ("4", "4"), ("2", "5")]:
+        dialog.get_by_label("New limit").fill(limit)
+        dialog.get_by_label("New burst").fill(burst)
+        expect(dialog.locator(".outcome")).to_contain_text("must be higher")
+        expect(dialog.get_by_role("button", name="Raise limit")).to_be_disabled()
+    screenshot(page, "not-higher")
+    dialog.get_by_label("New limit").fill("4")
+    dialog.get_by_label("New burst").fill("10")
+    expect(dialog.locator(".reasons")).to_contain_text("at least 4")
     expect(dialog.locator(".warning")).to_have_count(0)
     confirm(dialog, "Raise limit")
     assert node.allows("newcomer", limit=SEARCH, cost=10)

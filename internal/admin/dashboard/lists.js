@@ -2,7 +2,7 @@
 /** @import {Ban, Column, Content, Entry, Offer, Raise} from "./types.js" */
 import {endRaise, unban} from "./actions.js";
 import {html} from "./elements.js";
-import {exact, when} from "./format.js";
+import {exact, ruleName, when} from "./format.js";
 import {link} from "./links.js";
 
 /** @type {Column<{until?: string}>} */
@@ -38,7 +38,7 @@ export const banColumns = offer => [
 function raiseCell(raise) {
   const burst = raise.burst ? ` with a burst of ${exact(raise.burst)}` : "";
   return [
-    html("span", html("b", raise.rule), ` to ${exact(raise.limit)}${burst} for `, raise.everyone ? "everyone" : ["the ", matchOf(raise)]),
+    html("span", html("b", ruleName(raise.rule)), ` to ${exact(raise.limit)}${burst} for `, raise.everyone ? "everyone" : ["the ", matchOf(raise)]),
     html("small", [raise.author && `by ${raise.author}`, raise.reason].filter(Boolean).join(": ")),
   ];
 }

@@ -3,7 +3,7 @@
 import * as charts from "./charts.js";
 import {byId, html, keyed} from "./elements.js";
 import {age, number, plural, ruleName} from "./format.js";
-import {changesOf, changeText, newestFirst} from "./history.js";
+import {changeText} from "./history.js";
 import {link, withLinks} from "./links.js";
 import {region} from "./region.js";
 import {show} from "./render.js";
@@ -61,11 +61,12 @@ function showClients(status) {
   const last = ["Last seen", "number.extra", c => ago(c.last)];
   /** @param {ListedClient} c */
   const keyOf = c => [c.client, c.rule, c.shadow];
-  show("refused-note", "last minute", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
+  show("refused-note", "last minute", status.refused_truncated && ", top clients only", status.estimated && ", estimated", status.missing.length > 0 && `, excluding ${plural(status.missing.length, "node")}`);
+  show("near-note", "less than 20% left", status.near_truncated && ", top clients only");
   const most = Math.max(...status.refused.map(c => c.count));
   list("refused", status.refused, keyOf, "No clients were denied.", [who,
     ["Denials", "number", c => [number(c.count), charts.bar(c.count / most, c.shadow ? "shadow_denied" : "denied"), c.shadow && html("small", "would be denied")]],
-    ["First denied", "number", c => ago(c.since)], last]);
+    ["First denied", "number", c => ago(c.since)], last], status.refused_truncated && html("p.faint", "More clients were denied than this list shows. Search for a client to see its denials."));
   list("near", status.near, keyOf, "No clients are near a limit.", [who,
     ["Remaining", "number", c => [`${number(c.remaining)} of ${number(c.limit)}`, charts.bar(c.remaining / c.limit, "warning")]], last]);
 }
@@ -120,9 +121,9 @@ function showRegion(status) {
 /** @param {Status} status */
 function showHistory(status) {
   const events = [
-    ...changesOf(status).map(c => ({time: c.time, what: changeText(c)})),
+    ...[...status.history, ...status.resets ?? []].map(c => ({time: c.time, what: changeText(c)})),
     ...status.departures.map(d => ({time: d.time, what: `${d.node} ${d.lost ? "was lost" : "left gracefully"}`})),
-  ].sort(newestFirst);
+  ].sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
   list("history", events, e => e.time, "Nothing has changed since the nodes started.",
     [["Event", "text", e => e.what], ["When", "number", e => `${age(e.time, status.time)}\u00a0ago`]]);
 }

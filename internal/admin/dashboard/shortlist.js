@@ -16,7 +16,7 @@ const expanded = new Set(); // the lists that show all their rows
  * @param {(row: Row) => unknown} keyOf
  * @param {string} empty
  * @param {Column<Row>[]} columns
- * @param {Content} [paging] has the buttons that lead to other rows. They appear once all of these rows are shown.
+ * @param {Content} [paging] leads to other rows. It appears once all of these rows are shown.
  */
 export function list(id, rows, keyOf, empty, columns, paging) {
   const isShortened = rows.length > few && !expanded.has(id);

@@ -14,7 +14,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from browser_page import chromium, confirm, find, row, start
+from browser_page import chromium, confirm, find, row, screenshot, start
 from browser_setups import QUOTA, SETUPS, Customer, Programs, Setup
 from playwright.sync_api import Browser, Locator, Page, Route, expect
 
@@ -122,8 +122,7 @@ class Story:
         assert {label.removesuffix("…") for label in labels} == {"Refresh", *self.customer.buttons}, labels
 
     def screenshot(self, moment: str) -> None:
-        if folder := os.environ.get("SCREENSHOTS"):
-            self.page.screenshot(path=f"{folder}/{self.name}-{self.customer.limit}-{moment}.png", full_page=True)
+        screenshot(self.page, f"{self.name}-{self.customer.limit}-{moment}")
 
 
 def repeat_incomplete_lookup(route: Route) -> None:

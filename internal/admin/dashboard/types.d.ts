@@ -110,6 +110,8 @@ export interface Status {
   refused: ListedClient[];
   near: ListedClient[];
   rules: Rule[];
+  refused_truncated?: boolean;
+  near_truncated?: boolean;
   estimated: boolean;
   missing: string[];
   region?: Region;
@@ -210,8 +212,9 @@ export interface Customer {
   time: string;
   subject: Required<Subject>;
   also?: Subject[];
-  hash?: string;
-  hidden_name?: string;
+  entry?: string;
+  shown_as: string;
+  aliases?: string[];
   tier: string;
   plan_unknown?: boolean;
   billing_day?: number;
@@ -235,6 +238,8 @@ export interface Customer {
   raises?: Raise[];
   blocks: Ban[];
   denials?: ListedClient[];
+  denials_incomplete?: boolean;
+  changes?: Change[];
 }
 
 /** What a change will do. */
@@ -261,7 +266,8 @@ export interface Action {
   dangerous?: boolean;
   fields?: Field[];
   preview: (values: Record<string, string>) => Promise<Preview>;
-  apply: (values: Record<string, string>) => Promise<unknown>;
+  /** Makes the change, and returns the warnings about its result. */
+  apply: (values: Record<string, string>) => Promise<string[]>;
 }
 
 export type Content = Node | string | number | boolean | undefined | Content[];
