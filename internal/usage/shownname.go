@@ -21,16 +21,35 @@ func (v *View) addShownName(found *status.Lookup, set *rules.Set, f *findings) {
 		return
 	}
 	found.Aliases = set.Keys().Aliases(found.Key)
-	if v.mayBeCredential(found, set, f) {
+	switch {
+	case found.Subject.Kind == status.DescriptorSubject:
+		found.ShownAs = v.shownDescriptor(found)
+	case found.Subject.Kind == status.KeySubject && v.mayBeCredential(found, set, f):
 		found.ShownAs = cmp.Or(found.Hash, set.Keys().Secret(found.Key))
 		hideKeyInNewEntries(found)
 	}
 }
 
+// shownDescriptor returns the name of a descriptor or of its value, unless the lists of denied clients have a hidden name
+// in its place.
+func (v *View) shownDescriptor(found *status.Lookup) string {
+	shown := found.Subject.Name
+	listed := strings.Join(found.ListedAs, ",")
+	if strings.Contains(listed, shown) {
+		return shown
+	}
+	for value := range strings.FieldsFuncSeq(listed, func(c rune) bool { return c == ',' || c == '=' }) {
+		if v.isHash(value) && !slices.Contains(found.Aliases, shown) {
+			shown = value
+		}
+	}
+	return shown
+}
+
 // hideKeyInNewEntries puts the shown name into the ban and the raises that a lookup offers, so that neither their previews
 // nor the stored entries have the key. If the rules have the key in readable form, only that form finds its plan.
 func hideKeyInNewEntries(found *status.Lookup) {
-	if isValue(found.Subject) || found.Entry == found.Key {
+	if found.Entry == found.Key {
 		return
 	}
 	isBanned := slices.ContainsFunc(found.Blocks, func(b status.Block) bool { return b.Entry == found.BanEntry })
@@ -52,12 +71,9 @@ func hideKeyInNewEntries(found *status.Lookup) {
 func (v *View) mayBeCredential(found *status.Lookup, set *rules.Set, f *findings) bool {
 	key := found.Key
 	hidden := counter.HideKey(key)
-	isListedAsHidden := func(listed string) bool { return strings.Contains(listed, hidden) }
 	switch {
 	case found.Hash != "":
 		return true
-	case isValue(found.Subject):
-		return slices.ContainsFunc(found.ListedAs, isListedAsHidden) || v.cfg.Namer != nil
 	case slices.Contains(f.secret, hidden):
 		return keyname.IsLong(key) || found.Entry != hidden // a hidden entry marks the counters of a user name too
 	case slices.Contains(f.readable, key), set.Keys().Hiding.IsPublic(key):

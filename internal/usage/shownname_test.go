@@ -40,3 +40,20 @@ func TestALookupShowsNamesAndHidesCredentials(t *testing.T) {
 		}
 	}
 }
+
+func TestALookupHidesTheCredentialInADescriptor(t *testing.T) {
+	const apiKey = "sk-0123456789abcdef"
+	for _, names := range allNames {
+		w := newWorld(t, names, edgeDomain)
+		w.answer(w.edgeCall("authorization=Bearer " + apiKey + ";user=ann"))
+		for _, typed := range []string{apiKey, "Bearer " + apiKey, "authorization=Bearer " + apiKey} {
+			found := w.searchFor(typed)
+			if !found.Known || !strings.HasPrefix(found.ShownAs, "~") {
+				t.Errorf("names: %s: %q is shown as %q; known: %v", names, typed, found.ShownAs, found.Known)
+			}
+		}
+		if shown := w.searchFor("ann").ShownAs; names == rules.PlainNames && shown != "ann" {
+			t.Errorf("a user is shown as %q", shown)
+		}
+	}
+}
