@@ -73,7 +73,7 @@ func (n *Node) reportOf(ctx context.Context, m membership.Member) (*watch.Report
 
 func (n *Node) askForReport(ctx context.Context, m membership.Member, allDenied bool) (*watch.Report, error) {
 	if m.ID == n.id() {
-		return n.report(allDenied), nil
+		return n.reportFor(allDenied), nil
 	}
 	data, err := n.pool.Report(ctx, m, allDenied)
 	if err != nil {
@@ -98,11 +98,17 @@ func (n *Node) scrapedWarnings() []string {
 	return n.Warnings()
 }
 
-func (n *Node) report(allDenied bool) *watch.Report {
-	r := n.recorder.Report()
+// reportFor returns the report that a member has asked for; see [Node.survey].
+func (n *Node) reportFor(allDenied bool) *watch.Report {
+	r := n.report()
 	if allDenied {
 		r.Refused = n.recorder.AllDenied()
 	}
+	return r
+}
+
+func (n *Node) report() *watch.Report {
+	r := n.recorder.Report()
 	counters, partitions := n.table.Stats(), n.driver.Stats()
 	r.History = watch.NewHistory(n.history.Items(), n.id())
 	r.RulesVersion = n.RulesSummary().Version
