@@ -109,7 +109,7 @@ func (p *pieces) headingAfter(root *yaml.Node, indent int) string {
 	if root == nil || root.Kind != yaml.MappingNode || root.Style != 0 || root.Anchor != "" || root.Column != p.margin+1 {
 		return ""
 	}
-	key, last := root.Content[len(root.Content)-2].Value, root.Content[len(root.Content)-1]
+	key, last := followAlias(root.Content[len(root.Content)-2]).Value, root.Content[len(root.Content)-1]
 	section, known := p.sections[key]
 	if !known || kindOf(last) != section.Kind || last.Style != 0 || last.Anchor != "" || last.Column != indent+1 {
 		return ""
