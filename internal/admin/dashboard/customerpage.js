@@ -33,8 +33,8 @@ export class CustomerPage {
   }
 
   /**
-   * Goes to the customer that the node finds for a text. The URL has the hidden name of a key that is secret, or that
-   * has a hidden entry.
+   * Goes to the customer that the node finds for a text. The URL has the hidden name of a key, even if the page shows the key
+   * as a user name, because the browser keeps URLs in its history.
    * @param {string} text
    */
   async search(text) {
@@ -44,7 +44,9 @@ export class CustomerPage {
     learnNames(found);
     const {subject, shown_as: shown, aliases = []} = found;
     for (const name of [shown, ...aliases]) this.#searched.set(fragmentOf({...subject, name}), subject);
-    const fragment = fragmentOf({...subject, name: aliases.find(alias => alias === found.entry) ?? shown});
+    const hiddenKey = subject.kind === "key" ? found.hidden_name : undefined;
+    const fragment = fragmentOf({...subject, name: found.hash ?? hiddenKey ?? shown});
+    this.#searched.set(fragment, subject);
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;
     this.#error = "";
@@ -66,11 +68,10 @@ export class CustomerPage {
     const began = performance.now();
     this.#pending++;
     try {
-      const found = /** @type {Customer} */ (await ask("POST", "v1/lookup", request));
+      return /** @type {Customer} */ (await ask("POST", "v1/lookup", request));
+    } finally {
       const now = performance.now();
       this.#nextLookup = now + restFactor * (now - began);
-      return found;
-    } finally {
       this.#pending--;
     }
   }

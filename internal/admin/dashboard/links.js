@@ -1,6 +1,7 @@
 // A customer's URL ends like #account/acme. The name is in the fragment, which browsers send to no server.
 /** @import {Content, Subject} from "./types.js" */
 import {html, keyed} from "./elements.js";
+import {withShownNames} from "./names.js";
 
 const kinds = /** @type {const} */ (["key", "account", "address", "descriptor", "attribute"]);
 
@@ -30,7 +31,7 @@ export function subjectOf(fragment) {
  */
 export function link(subject, text = subject?.name) {
   if (!subject?.name) return html("code", text);
-  const href = fragmentOf(subject);
+  const href = fragmentOf({...subject, name: withShownNames(subject.name)});
   return Object.assign(keyed(href, html("a", html("code", text))), {href});
 }
 

@@ -3,6 +3,7 @@
 /** @import {Customer} from "./types.js" */
 
 const minLength = 16; // a shorter key could be an ordinary word in a sentence; hidden names are longer
+const continuesName = /[\w-]/; // customer-12345678 is not customer-1234567
 
 /** @type {Map<string, string>} */
 const shownNames = new Map(); // by another name of the same customer
@@ -16,6 +17,8 @@ export function learnNames({subject, aliases = [], shown_as: shown}) {
 
 /** @param {string} text */
 export function withShownNames(text) {
-  for (const [name, shown] of shownNames) text = text.replaceAll(name, () => shown);
+  for (const [name, shown] of shownNames) {
+    text = text.replaceAll(name, (found, at) => continuesName.test(text.charAt(at + name.length)) ? found : shown);
+  }
   return text;
 }

@@ -105,6 +105,17 @@ def test_a_key_stays_hidden_after_its_counters_have_expired(page: Page, node: No
     page.unroute_all(behavior="wait")
 
 
+def test_an_unused_short_key_stays_out_of_the_url(page: Page, node: Node) -> None:
+    find(page, "sk_idle")
+    assert "sk_" not in page.url
+
+
+def test_a_longer_name_is_not_taken_for_a_searched_key(page: Page, node: Node) -> None:
+    expect(find(page, "customer-1234567").locator("h1")).to_have_text(re.compile("^~"))
+    assert node.allows("customer-12345678")
+    expect(find(page, "customer-12345678").locator("h1")).to_have_text("customer-12345678")
+
+
 def test_an_unused_key_is_never_shown(page: Page, node: Node) -> None:
     key = "sk_live_that_has_leaked"
     summary = find(page, key)
