@@ -244,6 +244,8 @@ def check_a_cluster(browser: Browser, program: str, folder: pathlib.Path) -> Non
         for test, acting in [
             (test_a_pasted_key_is_never_shown, node),
             (test_a_key_stays_hidden_after_its_counters_have_expired, node),
+            (test_an_unused_short_key_stays_out_of_the_url, node),
+            (test_a_longer_name_is_not_taken_for_a_searched_key, node),
             (test_an_unused_key_is_never_shown, node),
             (test_things_have_the_names_that_the_user_gave_them, node),
             (test_a_result_can_be_dismissed, node),
