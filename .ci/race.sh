@@ -65,7 +65,7 @@ readonly sequential=(
 
 # These packages run only in their callers' goroutines, and so do most of their tests. There the detector has nothing
 # to find, so the race step runs only the tests that concurrent_tests prints.
-readonly passive=(internal/hold owner owner/transfer ring internal/rules internal/rules/match)
+readonly passive=(internal/hold owner owner/transfer ring internal/rules/match)
 
 readonly starts_goroutine='(^[[:space:]]*|[{;] )go [[:alnum:]_.]*[[(]|[.]Go[(]|AfterFunc[(]|Parallel[(]|exec[.]Command'
 
