@@ -18,7 +18,8 @@ export function learnNames({subject, aliases = [], shown_as: shown}) {
 /** @param {string} text */
 export function withShownNames(text) {
   for (const [name, shown] of shownNames) {
-    text = text.replaceAll(name, (found, at) => continuesName.test(text.charAt(at + name.length)) ? found : shown);
+    const isContinued = (/** @type {number} */ at) => continuesName.test(text.charAt(at + name.length));
+    text = text.replaceAll(name, (found, /** @type {number} */ at) => isContinued(at) ? found : shown);
   }
   return text;
 }
