@@ -33,8 +33,8 @@ export class CustomerPage {
   }
 
   /**
-   * Goes to the customer that the node finds for a text. The URL has the hidden name of a key, even if the page shows the key
-   * as a user name, because the browser keeps URLs in its history.
+   * Goes to the customer that the node finds for a text. The URL has the hidden name of a key that is secret, that has
+   * a hidden entry, or that has no usage to tell whether it is secret.
    * @param {string} text
    */
   async search(text) {
@@ -44,8 +44,9 @@ export class CustomerPage {
     learnNames(found);
     const {subject, shown_as: shown, aliases = []} = found;
     for (const name of [shown, ...aliases]) this.#searched.set(fragmentOf({...subject, name}), subject);
-    const hiddenKey = subject.kind === "key" ? found.hidden_name : undefined;
-    const fragment = fragmentOf({...subject, name: found.hash ?? hiddenKey ?? shown});
+    const isUnusedKey = subject.kind === "key" && !found.limits.some(limit => limit.used > 0);
+    const hiddenName = isUnusedKey ? found.hidden_name : undefined;
+    const fragment = fragmentOf({...subject, name: aliases.find(alias => alias === found.entry) ?? hiddenName ?? shown});
     this.#searched.set(fragment, subject);
     if (fragment !== location.hash) history.pushState(null, "", fragment);
     this.#customer = found;

@@ -213,7 +213,6 @@ export interface Customer {
   subject: Required<Subject>;
   also?: Subject[];
   entry?: string;
-  hash?: string;
   hidden_name?: string;
   shown_as: string;
   aliases?: string[];
