@@ -7,6 +7,7 @@ import {html, table} from "./elements.js";
 import {age, bansRule, exact, inWords, plural, ruleName, timeOfDay, when} from "./format.js";
 import {changeText} from "./history.js";
 import {link} from "./links.js";
+import {withShownNames} from "./names.js";
 import {banColumns, endColumn, raiseColumns} from "./lists.js";
 
 /**
@@ -52,7 +53,7 @@ function summary(c, offer, refresh) {
       html("small.kind", c.subject.kind),
       html("div.name", html("h1", c.shown_as), html("span.badge", label)),
       reasons.map(text => html("p", text)),
-      c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link(other), "."))),
+      c.also?.map(other => html("p.faint", `There is also the ${other.kind} `, link({...other, name: withShownNames(other.name ?? "")}), "."))),
     html("div.buttons",
       refresh,
       c.can_reset && offer("Reset all…", actions.reset(c, {subject: c.subject})),

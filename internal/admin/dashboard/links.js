@@ -1,7 +1,6 @@
 // A customer's URL ends like #account/acme. The name is in the fragment, which browsers send to no server.
 /** @import {Content, Subject} from "./types.js" */
 import {html, keyed} from "./elements.js";
-import {withShownNames} from "./names.js";
 
 const kinds = /** @type {const} */ (["key", "account", "address", "descriptor", "attribute"]);
 
@@ -31,7 +30,7 @@ export function subjectOf(fragment) {
  */
 export function link(subject, text = subject?.name) {
   if (!subject?.name) return html("code", text);
-  const href = fragmentOf({...subject, name: withShownNames(subject.name)});
+  const href = fragmentOf(subject);
   return Object.assign(keyed(href, html("a", html("code", text))), {href});
 }
 
