@@ -33,7 +33,7 @@ func (st *stage) expect(ctx context.Context, e *scenario.Expect, line int) error
 }
 
 // leased counts the checks of keys that another node owns, and those of them that a lease has decided. Only the metrics
-// tell: to a client a lease is the owner. It asks the nodes only if the step needs it: one of them may stand still.
+// tell: to a client a lease is the owner. It asks the nodes only if the step needs it: one of them may be paused.
 func (st *stage) leased(ctx context.Context, e *scenario.Expect) (leased, foreign int64, err error) {
 	if e.Leased == 0 {
 		return 0, 0, nil

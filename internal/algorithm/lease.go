@@ -116,7 +116,8 @@ func (r *Rule) BesideLent(v *limit.Verdict, now, cost, held int64) {
 // a state that also counts them; in that case no quota remains. Like [Rule.Apply], Settle modifies s
 // in place.
 func (r *Rule) Settle(s *State, now, units int64) {
-	if units = min(units, r.compiled().strategy.inspect(*s, now).Remaining); units > 0 {
+	units = min(units, r.compiled().strategy.inspect(*s, now).Remaining)
+	if units > 0 {
 		var v limit.Verdict
 		r.take(s, &v, now, units)
 	}

@@ -17,8 +17,8 @@ const (
 	goneAfter = 300 * time.Millisecond
 	// deafAfter is how long any requester may be silent.
 	deafAfter = 5 * time.Second
-	// beatsCount is for how long after a report a requester's heartbeats are a sign of life. When a link comes back they
-	// are there at once, and the next report may take seconds. They cannot count for ever: a requester without holds
+	// beatsCount is how long after a report a requester's heartbeats show that it is alive. When a link comes back, they
+	// arrive at once, and the next report may take seconds. They cannot count for ever: a requester without holds
 	// does not report.
 	beatsCount = 4 * time.Second
 	// forgetAfter is how long it is remembered which node a silent requester is.

@@ -87,7 +87,7 @@ type Disk struct {
 	stopping    chan struct{} // see Stopping
 	prepareStop sync.Once
 
-	// turn has room for whoever works with what follows, for a whole checkpoint. It is no mutex, as
+	// turn guards the following fields for a whole checkpoint. It is not a mutex, because
 	// tests in virtual time could not wait for one.
 	turn       chan struct{}
 	lock       *os.File      // nil: this node may not write

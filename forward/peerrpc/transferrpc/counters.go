@@ -184,7 +184,8 @@ func (d *decoder) counter(b []byte, partition int, e *owner.Entry) (rest []byte,
 	if err != nil {
 		return nil, err
 	}
-	if e.ID = d.known.Seed.ID(e.Name); d.known.Partition(e.ID.Hi) != partition {
+	e.ID = d.known.Seed.ID(e.Name)
+	if d.known.Partition(e.ID.Hi) != partition {
 		return nil, errors.New("belongs to another partition")
 	}
 	e.Rule, err = d.rule(rule)

@@ -47,7 +47,8 @@ func WaiveCost(ctx context.Context) {
 // Units returns what was told, or else the last of the values of a header, or else limit.AsHeld. usable is false if
 // that value was needed, and is no cost.
 func (c *Cost) Units(header []string) (units int64, usable bool) {
-	if units = c.units.Load(); units >= 0 || len(header) == 0 {
+	units = c.units.Load()
+	if units >= 0 || len(header) == 0 {
 		return units, true
 	}
 	n, err := strconv.ParseUint(strings.TrimSpace(header[len(header)-1]), 10, 64)

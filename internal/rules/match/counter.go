@@ -43,7 +43,8 @@ func (q *search) addWinner(e *entity, r *rule) {
 		w.byAddress = e.byAddress[r.index]
 	}
 	if r.denyMissing && !r.onlyByClient { // a valid request has a key
-		if w.Missing = q.firstMissing(r); w.Missing != "" {
+		w.Missing = q.firstMissing(r)
+		if w.Missing != "" {
 			w.ofAccount = r.ofAccount
 			return
 		}

@@ -62,21 +62,25 @@ func (d *directory) findClient(c *customer.Customer) (found *customerEntry, alia
 	}
 	table := &d.clients.table
 	if c.Secret && d.keys.Namer != nil { // it comes first: the entry is meant for those who say that the key is a secret
-		if found = table.Find(string(c.Hashed())); found != nil {
+		found = table.Find(string(c.Hashed()))
+		if found != nil {
 			return found, c.Hashed()
 		}
 	}
 	if d.hiddenClients > 0 {
-		if found = table.Find(string(c.Hidden())); found != nil {
+		found = table.Find(string(c.Hidden()))
+		if found != nil {
 			c.HasHiddenEntry = true
 			return found, c.Hidden()
 		}
 	}
-	if found = table.Find(c.Own()); found != nil {
+	found = table.Find(c.Own())
+	if found != nil {
 		return found, nil
 	}
 	if !c.Secret && d.mayHaveHashedEntry(c.Key) {
-		if found = table.Find(string(c.Hashed())); found != nil {
+		found = table.Find(string(c.Hashed()))
+		if found != nil {
 			return found, c.Hashed()
 		}
 	}
